@@ -61,6 +61,7 @@ class Context:
 
     ``run`` and ``config`` hold the data that the host sent once for the whole run. ``become``
     is the account that the host runs this call's operations as, or empty for the login.
+    ``interrupted`` says that an earlier apply of this task or item may have stopped halfway.
     """
 
     def __init__(
@@ -73,6 +74,7 @@ class Context:
         parent: Context | None = None,
         plugin: str = "",
         become: str = "",
+        interrupted: bool = False,
         cache_dir: Path | None = None,
     ) -> None:
         self._mutex: Lock = Lock() if parent is None else parent._mutex
@@ -87,6 +89,7 @@ class Context:
         self.config: dict[str, object] = {} if config is None else config
         self.plugin = plugin
         self.become = become
+        self.interrupted = interrupted
         self._cache_dir = cache_dir
         # What the call has seen of the target, which may explain an exception.
         self.files_read: set[str] = set()
@@ -196,6 +199,7 @@ class Context:
             parent=self,
             plugin=self.plugin,
             become=self.become,
+            interrupted=self.interrupted,
             cache_dir=self._cache_dir,
         )
         with self._mutex:

@@ -189,6 +189,7 @@ class Dispatcher:
             if call.method in protocol.OPTIONAL_METHODS:
                 return self._run_batch(call, params, agreement, ops)
             args = _object(params.get("args"), "args")
+            call.ctx.interrupted = params.get("interrupted") is True
         except ValueError as exc:
             return errors.INVALID_PARAMS, str(exc)
         assert self.writer is not None

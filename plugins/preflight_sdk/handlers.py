@@ -182,6 +182,7 @@ class Batch:
         self.stop_on_error = params.get("stop_on_error") is True
         self.own: dict[int, dict[str, object]] = {}
         """The item-specific args, by index."""
+        self.interrupted: set[int] = set()
         self.unusable: list[int] = []
         for item in items:  # pyright: ignore[reportUnknownVariableType]
             self._read(item)  # pyright: ignore[reportUnknownArgumentType]
@@ -196,7 +197,8 @@ class Batch:
 
     def item(self, index: int) -> Item:
         """Return an item with its args merged over a fresh copy of the common args."""
-        return Item(index, {**_copy_dict(self._common), **self.own[index]})
+        args = {**_copy_dict(self._common), **self.own[index]}
+        return Item(index, args, interrupted=index in self.interrupted)
 
     def _read(self, item: object) -> None:
         members: dict[str, object] = item if isinstance(item, dict) else {}  # pyright: ignore[reportUnknownVariableType]
@@ -205,6 +207,8 @@ class Batch:
             raise ValueError("an item has no index")
         if index in self.own or index in self.unusable:
             raise ValueError(f"index {index} is duplicated")
+        if members.get("interrupted") is True:
+            self.interrupted.add(index)
         if args is None or isinstance(args, dict):
             self.own[index] = args or {}
         else:
@@ -260,6 +264,7 @@ class BatchRun:
     ) -> str:
         """Call the plugin's batch handler. If it raises, run the remaining items one by one."""
         items = [batch.item(index) for index in indexes]
+        self._ctx.interrupted = any(item.interrupted for item in items)
         handle = open_handle(self._ctx, None)
         unreported = set(indexes)
         mutex = Lock()
@@ -309,6 +314,7 @@ class BatchRun:
         """
         if self._ctx.is_set:
             return
+        batch.interrupted.update(indexes)
         problem = f"apply_batch raised an exception: {error}"
         handle = open_handle(self._ctx, None)
         handle.output(problem)
@@ -377,6 +383,7 @@ class BatchRun:
     ) -> dict[str, object]:
         handler, args = getattr(self._module, method), batch.item(index).args
         ctx = self._ctx.child()
+        ctx.interrupted = index in batch.interrupted
         handle = open_handle(ctx, index)
         try:
             outcome = outcome_of(method, ctx, lambda: handler(ctx, args, handle), diff=self._diff)

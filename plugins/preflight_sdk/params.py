@@ -308,7 +308,8 @@ _RULES: dict[str, Rule] = {
     "minItems": ((list, tuple), _has_min_length, "must have at least {} items"),
     "maxItems": ((list, tuple), _has_max_length, "must have at most {} items"),
 }
-KEYWORDS = frozenset({*_RULES, "description", "title", "examples", "format", "deprecated"})
+_NOTES = ("description", "title", "examples", "format", "deprecated", "writeOnly")
+KEYWORDS = frozenset({*_RULES, *_NOTES})
 
 
 def rule_violations(path: str, value: object, metadata: Mapping[str, object]) -> list[str]:

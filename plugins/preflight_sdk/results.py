@@ -59,8 +59,9 @@ class Change(_Value):
 class CheckResult(_Value):
     """The result of ``check``. A non-empty ``error`` fails the task.
 
-    ``changes`` are for display only and never affect the outcome. ``data`` is JSON for
-    ``register``, ``warnings`` are for the operator, and ``needs_restart`` is about the machine.
+    ``changes`` are shown as a diff, and the task fails if its apply leaves them as they are.
+    ``data`` is JSON for ``register``, ``warnings`` are for the operator, and ``needs_restart`` is
+    about the machine.
     """
 
     __slots__ = ("changes", "data", "error", "message", "needs_change", "needs_restart", "warnings")
@@ -99,10 +100,11 @@ class CheckResult(_Value):
 class ApplyResult(_Value):
     """The result of ``apply``. A non-empty ``error`` fails the task.
 
+    ``settles_later`` says that a check cannot see the change yet, as while a projector warms up.
     The other arguments are those of :class:`CheckResult`. ``data`` is laid over that of the check.
     """
 
-    __slots__ = ("data", "error", "message", "needs_restart", "warnings")
+    __slots__ = ("data", "error", "message", "needs_restart", "settles_later", "warnings")
 
     def __init__(
         self,
@@ -112,7 +114,9 @@ class ApplyResult(_Value):
         data: Mapping[str, object] | None = None,
         warnings: Iterable[str] = (),
         needs_restart: bool | None = None,
+        settles_later: bool = False,
     ) -> None:
+        self.settles_later = bool(settles_later)
         self.message = message
         self.error = error
         self.data = _data(data)
@@ -167,13 +171,17 @@ class RunResult(_Value):
 
 
 class Item(_Value):
-    """A batch item: its index in the task, and its args merged with the common args."""
+    """A batch item: its index in the task, and its args merged with the common args.
 
-    __slots__ = ("args", "index")
+    ``interrupted`` says that an earlier apply of this item may have stopped halfway.
+    """
 
-    def __init__(self, index: int, args: dict[str, object]) -> None:
+    __slots__ = ("args", "index", "interrupted")
+
+    def __init__(self, index: int, args: dict[str, object], *, interrupted: bool = False) -> None:
         self.index = index
         self.args = args
+        self.interrupted = interrupted
 
 
 class RunInfo(_Value):
@@ -280,7 +288,7 @@ def _texts(texts: Iterable[str]) -> tuple[str, ...]:
 def _details(result: CheckResult | ApplyResult) -> dict[str, object]:
     wire: dict[str, object] = {}
     # A subclass may have an __init__ that sets none of these.
-    for name in ("data", "warnings"):
+    for name in ("data", "warnings", "settles_later"):
         if value := getattr(result, name, None):
             wire[name] = value
     if (needs_restart := getattr(result, "needs_restart", None)) is not None:

@@ -584,6 +584,7 @@ class Item(msgspec.Struct, frozen=True):
 
     index: int
     args: dict[str, object]
+    after_failure: bool = False  # see TaskContext; set only for an ItemsModule
 
 
 class ItemResult(msgspec.Struct, frozen=True, kw_only=True):

@@ -91,7 +91,10 @@ def split_batches(
     size = 0
     for item in items:
         args = {name: value for name, value in item.args.items() if name not in common}
-        raw = escape_line_ends(msgspec.json.encode({"index": item.index, "args": args}))
+        entry: dict[str, object] = {"index": item.index, "args": args}
+        if item.after_failure:
+            entry["interrupted"] = True
+        raw = escape_line_ends(msgspec.json.encode(entry))
         if group and (size + len(raw) > max_bytes or len(group) >= _MAX_ITEMS):
             yield Batch(_params(head, group, concurrency), indexes, flags=flags)
             group, indexes, size = [], [], 0

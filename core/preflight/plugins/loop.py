@@ -233,6 +233,8 @@ class PluginLoop:
 
         checks: list[ItemResult] = []
         ctx = replace(self._ctx, on_result=register)
+        for index, result in self._held.items():  # a failed apply may have stopped halfway
+            self._open[index] = replace(self._open[index], after_failure=result.failure is not None)
         await self._check(list(self._open.values()), ctx, checks.append)
         return sorted(checks, key=lambda check: check.index)
 

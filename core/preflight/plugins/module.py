@@ -7,6 +7,7 @@ from functools import partial
 from typing import TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.errors import ModuleError, PluginError, PreflightError, Reason
 from preflight.events import Phase
@@ -119,9 +120,9 @@ class PluginModule:
             return
         for item in remaining:
             if method == "check":
-                report(await check_item(item, self, ctx.for_item(item.index)))
+                report(await check_item(item, self, _context_of(item, ctx)))
             else:
-                await apply_item(item, self, ctx.for_item(item.index), report)
+                await apply_item(item, self, _context_of(item, ctx), report)
 
     async def _finish_interrupted_batch(
         self, items: Sequence[Item], cause: PluginError, ctx: TaskContext, report: OnItemResult
@@ -142,7 +143,7 @@ class PluginModule:
             )
         )
         for item in items:
-            item_ctx = ctx.for_item(item.index)
+            item_ctx = replace(ctx.for_item(item.index), after_failure=True)
             check = await check_item(item, self, item_ctx)
             if check.failure is not None:
                 report(check)
@@ -209,7 +210,7 @@ class PluginModule:
         valid: list[Item] = []
         for item in items:
             try:
-                valid.append(Item(item.index, dict(self._pool.validate(session, item.args))))
+                valid.append(replace(item, args=dict(self._pool.validate(session, item.args))))
             except PluginError as exc:
                 report(ItemResult(index=item.index, failure=exc))
         return valid
@@ -273,9 +274,13 @@ class PluginModule:
         return PluginError(Reason.PLUGIN_PROTOCOL, message)
 
 
+def _context_of(item: Item, ctx: TaskContext) -> TaskContext:
+    return replace(ctx.for_item(item.index), after_failure=item.after_failure)
+
+
 def _as_sent(item: Item, plugin: DiscoveredPlugin, session: Session, ctx: TaskContext) -> Item:
     schema = session.handshake.params_schema
     args = FileRules.of(ctx).prepare(
         item.index, item.args, schema, plugin, ctx.for_item(item.index)
     )
-    return Item(item.index, session.call_args(args))
+    return replace(item, args=session.call_args(args))

@@ -84,7 +84,10 @@ class Session:
 
     async def call(self, method: str, args: Mapping[str, object], ctx: TaskContext) -> msgspec.Raw:
         """Call ``check`` or ``apply`` for one task; see :meth:`request`."""
-        return await self.request(method, msgspec.json.encode({"args": self.call_args(args)}), ctx)
+        params: dict[str, object] = {"args": self.call_args(args)}
+        if ctx.after_failure:
+            params["interrupted"] = True
+        return await self.request(method, msgspec.json.encode(params), ctx)
 
     def call_args(self, args: Mapping[str, object]) -> dict[str, object]:
         """Return the args to send, merged over the config if the plugin lacks ``configure``.

@@ -6,7 +6,7 @@ A plugin does not say what an item touches, so every check after the first chang
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from functools import cached_property
 
 from msgspec.structs import replace
@@ -30,6 +30,13 @@ class PluginLoopScheduler(ItemScheduler):
     def _due(self) -> set[int]:
         """The items whose check asks for a change, until a change outdates the checks."""
         return set()
+
+    def _windows(self, indexes: Iterable[int], report: OnItemResult) -> Iterator[list[Item]]:
+        for window in super()._windows(indexes, report):
+            yield [
+                replace(item, after_failure=self.context_for(item.index).after_failure)
+                for item in window
+            ]
 
     async def _check_each(self, window: Sequence[Item], report: OnItemResult) -> None:
         """Report the checks in order. Those after the first change are provisional."""
