@@ -217,6 +217,7 @@ class Warn(StrEnum):
 
     # Plugins
     FROM_PLUGIN = _Declared("from_plugin", Default.WARN)
+    PLUGIN_APPLY_WITHOUT_EFFECT = _Declared("plugin_apply_without_effect", Default.ERROR)
     PLUGIN_BAD_SCHEMA = _Declared("plugin_bad_schema", Default.WARN)
     PLUGIN_BATCH_INTERRUPTED = _Declared("plugin_batch_interrupted", Default.WARN)
     PLUGIN_CANNOT_START = _Declared("plugin_cannot_start", Default.ERROR)
@@ -228,6 +229,7 @@ class Warn(StrEnum):
     PLUGIN_LEFT_PROCESSES = _Declared("plugin_left_processes", Default.WARN)
     PLUGIN_LOGIN_BUNDLED = _Declared("plugin_login_bundled", Default.ERROR)
     PLUGIN_NEEDS_UV = _Declared("plugin_needs_uv", Default.WARN)
+    PLUGIN_PARAM_DEPRECATED = _Declared("plugin_param_deprecated", Default.WARN)
     PLUGIN_PATH_UNDECLARED = _Declared("plugin_path_undeclared", Default.GUARD)
     PLUGIN_PROTOCOL_VIOLATION = _Declared("plugin_protocol_violation", Default.WARN)
     PLUGIN_SLOW_START = _Declared("plugin_slow_start", Default.WARN)
