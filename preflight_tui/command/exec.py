@@ -27,9 +27,11 @@ from preflight_tui.command.shared import piped_input
 from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
     COMMAND_WITHOUT_DASHES,
+    add_become_user_flag,
     add_run_flags,
     add_secret_variable_flag,
     add_target_flag,
+    become_user_error,
 )
 
 if TYPE_CHECKING:
@@ -55,12 +57,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         help=f"run as root; sudo gets the variable {PASSWORD_VARIABLE}, or you are asked",
         lifts_safeguard=True,
     )
-    parser.add_argument(
-        "--become-user",
-        metavar="NAME",
-        help="run as this account, with its display, sound and services; not on Windows",
-        lifts_safeguard=True,
-    )
+    add_become_user_flag(parser)
     parser.add_argument(
         "--stdin",
         action="store_true",
@@ -75,8 +72,8 @@ def usage_error(args: Namespace) -> str:
     """Return an error message if the command is empty or does not follow ``--``."""
     if "--" not in args.argv or args.argv[args.argv.index("--") + 1 :] != args.command:
         return COMMAND_WITHOUT_DASHES
-    if args.become_user is not None and not args.become_user.strip():
-        return "--become-user is empty: name an account"
+    if error := become_user_error(args):
+        return error
     return "" if args.command[0].strip() else "the command is empty"
 
 

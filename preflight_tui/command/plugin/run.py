@@ -14,16 +14,24 @@ import yaml
 from preflight.engine.queries import find_plugins
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project, select
-from preflight.project.playbook.ad_hoc import BECOME, PASSWORD_VARIABLE
+from preflight.project.playbook.ad_hoc import (
+    BECOME,
+    PASSWORD_VARIABLE,
+    become_as,
+    implies_windows,
+    user_guard,
+)
 from preflight.request import Request
 from preflight_tui.command.exec import save_playbook
 from preflight_tui.command.plugin.common import load_object, search_for
 from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
+    add_become_user_flag,
     add_plugin_flags,
     add_run_flags,
     add_target_flag,
     add_variable_flags,
+    become_user_error,
 )
 from preflight_tui.command.shared.running.execution import run_request
 
@@ -54,11 +62,15 @@ def add_arguments(parser: ArgumentParser) -> None:
         help=f"act as root; a password for sudo comes from the variable {PASSWORD_VARIABLE}",
         lifts_safeguard=True,
     )
+    add_become_user_flag(parser)
     add_target_flag(parser, "one target (default: the controller)")
     add_variable_flags(parser)
     add_plugin_flags(parser)
     add_run_flags(parser)
     parser.set_defaults(verbose=True)
+
+
+usage_error = become_user_error
 
 
 def run(args: Namespace) -> int:
@@ -70,12 +82,17 @@ def run(args: Namespace) -> int:
     find_plugins(search).named(name)
     params, secret_vars = load_object("--params", args.params) or {}, sources(args.secret_var)
     task: dict[str, object] = {"name": name, "module": name, "params": params, "register": "answer"}
-    if args.become:
+    tasks: list[object] = [task, _SHOW_DATA]
+    if args.become_user:
+        task["become"] = become_as(args.become_user)
+        if any(implies_windows(host.transport) is not False for host in hosts):
+            tasks.insert(0, user_guard())
+    elif args.become:
         task["become"] = BECOME
     document = {
         "name": f"plugin run {name}",
         "plugins": {name: {"config": load_object("--config", args.config) or {}}},
-        "tasks": [task, _SHOW_DATA],
+        "tasks": tasks,
     }
     dump = cast("Callable[..., str]", yaml.safe_dump)
     request = Request(

@@ -57,7 +57,13 @@ from preflight_tui.command.plugin.common import (
     resolve_plugin,
 )
 from preflight_tui.command.shared.credentials.prompts import make_prompter
-from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags, add_target_flag
+from preflight_tui.command.shared.flags import (
+    add_become_user_flag,
+    add_output_flags,
+    add_plugin_flags,
+    add_target_flag,
+    become_user_error,
+)
 from preflight_tui.command.shared.signals import interrupt_on_termination, run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_error, print_json, show_warning
 from preflight_tui.views.text.sanitize import plain
@@ -98,6 +104,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         f"a password for sudo comes from the variable {PASSWORD_VARIABLE}",
         lifts_safeguard=True,
     )
+    add_become_user_flag(parser)
     parser.add_argument(
         "--reset",
         metavar="SCRIPT",
@@ -113,6 +120,9 @@ def add_arguments(parser: ArgumentParser) -> None:
     add_output_flags(parser, outputs=("text", "json", "junit"))
 
 
+usage_error = become_user_error
+
+
 def run(args: Namespace) -> int:
     """Verify the plugin. Return 1 if a requirement failed, or the test is incomplete."""
     plugin = resolve_plugin(args.plugin, args)
@@ -125,8 +135,8 @@ def run(args: Namespace) -> int:
         hint = "" if is_plugin else f"; expected a plugin such as plugins/{PREFIX}NAME"
         raise ConfigError(f"{argument}: {problem}{hint}")
     command, environment = install_dependencies(plugin)
-    if args.become:
-        _require_become(plugin)
+    if _become_user(args):
+        _require_become(plugin, _become_flag(args))
     params, config = load_object("--params", args.params), load_object("--config", args.config)
     secrets = _ProjectSecrets(args)
     if args.target or args.local:  # the in-memory target needs no key, as in CI
@@ -140,7 +150,8 @@ def run(args: Namespace) -> int:
         environment=environment,
         params=params,
         config=config,
-        become=args.become,
+        become_user=_become_user(args),
+        is_strict=args.strict,
     )
     interrupt_on_termination()
     progress = _Progress(enabled=args.output is None and sys.stderr.isatty())
@@ -167,7 +178,16 @@ def run(args: Namespace) -> int:
     return 1 if untested or not all_passed(verdicts) else 0
 
 
-def _require_become(plugin: DiscoveredPlugin) -> None:
+def _become_user(args: Namespace) -> str:
+    """Return the account to act as, or "" for the login account."""
+    return args.become_user or ("root" if args.become else "")
+
+
+def _become_flag(args: Namespace) -> str:
+    return "--become-user" if args.become_user else "--become"
+
+
+def _require_become(plugin: DiscoveredPlugin, flag: str) -> None:
     """Refuse a plugin that a run would refuse. The scenarios report one that cannot start."""
     settings = msgspec.convert(find_project(Path.cwd()).settings.overrides(), Settings)
     plugin = msgspec.structs.replace(plugin, path=plugin.path.absolute())
@@ -175,7 +195,7 @@ def _require_become(plugin: DiscoveredPlugin) -> None:
     if result.handshake is not None and not result.handshake.has(BECOME):
         raise ConfigError(
             f"plugin {plugin.name} does not declare that it supports become: "
-            "set supports_become = True in the plugin, or omit --become"
+            f"set supports_become = True in the plugin, or omit {flag}"
         )
 
 
@@ -216,7 +236,10 @@ class _ProjectSecrets:
 def _masked(verdict: Verdict) -> Verdict:
     """Mask the project's secrets, and those that the plugin has named."""
     frames = [debug_log.mask(frame) for frame in verdict.frames]
-    return msgspec.structs.replace(verdict, seen=debug_log.mask(verdict.seen), frames=frames)
+    scripts = frozenset(map(debug_log.mask, verdict.unanswered_scripts))
+    return msgspec.structs.replace(
+        verdict, seen=debug_log.mask(verdict.seen), frames=frames, unanswered_scripts=scripts
+    )
 
 
 class _Progress:
@@ -264,10 +287,11 @@ def _connect(
         raise ConfigError(f"-t selects {len(hosts)} targets: name one")
     host = resolve_credentials(hosts[0], secrets.vault.find)
     become = None
-    if args.become:
+    if user := _become_user(args):
         if host.transport == "none":
-            raise ConfigError(f"{host.name} is a device, which has no accounts: omit --become")
-        become = Become()
+            flag = _become_flag(args)
+            raise ConfigError(f"{host.name} is a device, which has no accounts: omit {flag}")
+        become = Become(user=user)
         passwords = SudoPasswords(secrets.vault.find, show_warning)
         host = passwords.add_to_host(host, merge_vars(secrets.project, host, {}, ()))
     try:
@@ -283,7 +307,7 @@ def _target(args: Namespace, secrets: _ProjectSecrets, stack: ExitStack) -> KitT
     if args.local:
         if args.answers is not None:
             raise ConfigError("--answers applies to the in-memory target, not to --local")
-        if args.become:
+        if _become_user(args):
             return _connect(args, ["local"], secrets, stack)
         machine = make_target(Host(name="local", transport="local"))
         return LocalTarget(args.reset or "", args.look or "", machine=machine)

@@ -383,6 +383,23 @@ def add_state_flag(parser: ArgumentParser) -> None:
     )
 
 
+def add_become_user_flag(parser: ArgumentParser) -> None:
+    """Add ``--become-user``."""
+    parser.add_argument(
+        "--become-user",
+        metavar="NAME",
+        help="run as this account, with its display, sound and services; not on Windows",
+        lifts_safeguard=True,
+    )
+
+
+def become_user_error(args: Namespace) -> str:
+    """Return an error message if ``--become-user`` is empty, as from an unset shell variable."""
+    if args.become_user is not None and not args.become_user.strip():
+        return "--become-user is empty: name an account"
+    return ""
+
+
 def add_plugin_flags(parser: ArgumentParser) -> None:
     """Add the flags for the plugin search path."""
     parser.add_argument(

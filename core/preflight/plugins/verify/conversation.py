@@ -65,17 +65,19 @@ class Violation(msgspec.Struct, frozen=True):
 
 
 class Monitor:
-    """The first violation of each monitored requirement, and the number of output lines."""
+    """The first violation of each monitored requirement, and what else all scenarios add up."""
 
     def __init__(self) -> None:
         self.violations: dict[str, Violation] = {}
         self.output_count = 0
+        self.unanswered_scripts: set[str] = set()
 
     def merge(self, later: Monitor) -> None:
         """Merge the findings of a later monitor."""
         for id, violation in later.violations.items():
             self.violations.setdefault(id, violation)
         self.output_count += later.output_count
+        self.unanswered_scripts |= later.unanswered_scripts
 
 
 class FrameLog:
@@ -183,7 +185,7 @@ class Conversation:
         monitor: Monitor,
         limit: int = 0,
         *,
-        become: bool = False,
+        become_user: str = "",
     ) -> None:
         self.driver = driver
         self.log = FrameLog()
@@ -200,7 +202,7 @@ class Conversation:
         self._target = target
         self._monitor = monitor
         self._limit = limit
-        self._become = become
+        self._become_user = become_user
         self._last_id = 0
         self._pending: dict[str, str] = {}  # the method of each unanswered request, by id_key
         self._initialized = False
@@ -211,8 +213,9 @@ class Conversation:
 
     def send(self, frame: Mapping[str, object]) -> None:
         params = frame.get("params")
-        if self._become and frame.get("method") in _CALLS and isinstance(params, dict):
-            frame = {**frame, "params": {"become": {"user": "root"}, **as_dict(frame["params"])}}
+        if self._become_user and frame.get("method") in _CALLS and isinstance(params, dict):
+            become = {"user": self._become_user}
+            frame = {**frame, "params": {"become": become, **as_dict(frame["params"])}}
         self.send_raw(encode_frame(frame))
         if frame.get("method") == "cancel":
             self._target.forwards.cancel()
@@ -246,7 +249,7 @@ class Conversation:
         offered = as_list(overrides.pop("capabilities", []))
         if isinstance(self._target.info, DeviceInfo) and DEVICE not in offered:
             offered = [*offered, DEVICE]
-        if self._become and BECOME not in offered:
+        if self._become_user and BECOME not in offered:
             offered = [*offered, BECOME]
         return {
             "protocol_version": 2,

@@ -32,6 +32,7 @@ from preflight.plugins.verify.conversation import (
 from preflight.plugins.verify.driver import Driver
 from preflight.plugins.verify.example_params import example_params
 from preflight.plugins.verify.requirements import Need
+from preflight.plugins.verify.script_log import ScriptLog
 from preflight.plugins.verify.targets import NO_SERVICES, KitTarget, MemoryTarget, OperationError
 
 S = TypeVar("S")
@@ -115,7 +116,8 @@ class Subject(msgspec.Struct, frozen=True, kw_only=True):
     params: Mapping[str, object] | None = None
     config: Mapping[str, object] | None = None
     target: KitTarget = msgspec.field(default_factory=MemoryTarget)
-    become: bool = False  # whether every call is made for root
+    become_user: str = ""  # the account for which every call is made
+    is_strict: bool = False  # whether a lost script fails its requirement
 
 
 class InterruptPoint(msgspec.Struct, frozen=True):
@@ -135,6 +137,7 @@ class Baseline(msgspec.Struct, frozen=True, kw_only=True):
     apply_ops: int
     still_needs_change: bool
     state: dict[str, bytes] | None
+    scripts: ScriptLog
 
 
 class CancelOutcome(msgspec.Struct, frozen=True, kw_only=True):
@@ -152,6 +155,7 @@ class CancelOutcome(msgspec.Struct, frozen=True, kw_only=True):
     next_call_error: str = ""
     cleaned_up: list[int] = []  # the signatures of the operations after the cancel
     cleanup_error: str = ""
+    lost_script: str = ""
     caveat: str = ""
     frames: list[str] = []
 
@@ -171,6 +175,7 @@ class Kit:
         self.baseline: Baseline | None = None
         self.conversations: list[Conversation] = []
         self.cancel_outcomes: dict[InterruptPoint, Once[CancelOutcome]] = {}
+        self.note = ""  # for the report, if the scenario passes
         self.is_alone = True  # no other scenario runs
         self.limiter = ProcessLimiter()
 
@@ -180,6 +185,7 @@ class Kit:
         other.target = self.target.fresh_copy()
         other.monitor = Monitor()
         other.conversations = []
+        other.note = ""
         return other
 
     def interrupt_points(self) -> list[InterruptPoint]:
@@ -268,13 +274,14 @@ class Kit:
                 ) from exc
             with driver:
                 conversation = Conversation(
-                    driver, self.target, self.monitor, limit, become=self.subject.become
+                    driver, self.target, self.monitor, limit, become_user=self.subject.become_user
                 )
                 self.conversations.append(conversation)
                 try:
                     yield conversation
                 finally:
                     self.target.forwards.end()
+                    self.monitor.unanswered_scripts |= self.target.scripts.unanswered
 
     @contextlib.contextmanager
     def ready(

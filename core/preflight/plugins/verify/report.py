@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Sequence
 from xml.sax.saxutils import escape, quoteattr
 
+from preflight.events.masking import MASK
+from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.verify.requirements import BASELINE_ID, GROUPS
 from preflight.plugins.verify.runner import Status, Verdict
 from preflight.text import escape_controls
@@ -56,7 +59,31 @@ def as_text(verdicts: Sequence[Verdict]) -> list[str]:
             )
             lines += [f"  {reason}", f"    {ids}"]
     notes = [verdict.seen for verdict in verdicts if verdict.status == "passed" and verdict.seen]
-    return [*lines, *(["", *notes] if notes else []), "", summary(verdicts)]
+    for paragraph in (notes, _answer_lines(verdicts), [summary(verdicts)]):
+        lines += ["", *paragraph] if paragraph else []
+    return lines
+
+
+def _unanswered_scripts(verdicts: Sequence[Verdict]) -> list[str]:
+    """Return the longest script first, since the first answer that occurs in a script applies."""
+    scripts = {script for verdict in verdicts for script in verdict.unanswered_scripts}
+    return sorted(scripts, key=lambda script: (-len(script), script))
+
+
+def _answer_lines(verdicts: Sequence[Verdict]) -> list[str]:
+    """Return the lines for the file of ``--answers`` that are missing, with an explanation."""
+    scripts = _unanswered_scripts(verdicts)
+    if not scripts:
+        return []
+    matches = (max(script.split(MASK), key=len) for script in scripts)  # a mask would not match
+    return [
+        "These scripts did not run, and got an empty output and exit code 0. Put the lines into a",
+        "file for --answers, each with the script's real result:",
+        *(
+            f'- {{"match": {json.dumps(match, ensure_ascii=False)}, "stdout": "", "exit_code": 0}}'
+            for match in matches
+        ),
+    ]
 
 
 def summary(verdicts: Sequence[Verdict]) -> str:
@@ -78,6 +105,9 @@ def untested_reason(verdicts: Sequence[Verdict]) -> str:
             verdict.requirement.id == BASELINE_ID and verdict.status == "n/a"
         ):
             return "" if verdict.blocked_by else verdict.seen
+    if scripts := _unanswered_scripts(verdicts):
+        others = f" and {len(scripts) - 1} more" if len(scripts) > 1 else ""
+        return f"no answer for {excerpt(scripts[0])!r}{others}: use --answers, -t or --local"
     return ""
 
 
@@ -86,6 +116,7 @@ def as_data(verdicts: Sequence[Verdict]) -> dict[str, object]:
     return {
         **_totals(verdicts),
         "work_not_judged": untested_reason(verdicts),
+        "unanswered_scripts": _unanswered_scripts(verdicts),
         "groups": {group: _totals(verdicts, group) for group in GROUPS.values()},
         "requirements": [
             {
@@ -121,11 +152,11 @@ def as_junit(verdicts: Sequence[Verdict], name: str) -> str:
                 skip = f"<skipped message={_attribute(verdict.seen)}/>"
                 lines.append(f"  <testcase {case}>{skip}</testcase>")
             case "failed":
-                frames = escape(
-                    _NOT_XML.sub("\ufffd", "\n".join(map(escape_controls, verdict.frames)))
-                )
+                frames = _content(verdict.frames)
                 failure = f"<failure message={_attribute(verdict.seen)}>{frames}</failure>"
                 lines.append(f"  <testcase {case}>{failure}</testcase>")
+    if answer_lines := _answer_lines(verdicts):
+        lines.append(f"  <system-out>{_content(answer_lines)}</system-out>")
     return "\n".join([*lines, "</testsuite>"])
 
 
@@ -139,6 +170,10 @@ def _totals(verdicts: Sequence[Verdict], group: str = "") -> dict[str, int]:
 
 def _title(verdict: Verdict) -> str:
     return f"{verdict.requirement.id}  {verdict.requirement.text} [{verdict.requirement.source}]"
+
+
+def _content(lines: Sequence[str]) -> str:
+    return escape(_NOT_XML.sub("\ufffd", "\n".join(map(escape_controls, lines))))
 
 
 def _attribute(value: object) -> str:

@@ -50,6 +50,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
 
     ``is_inconclusive`` marks an apparent failure that the simulated target may have caused.
     ``blocked_by`` is the ID of the requirement whose failure kept this one from being tested.
+    ``unanswered_scripts`` are those whose result the in-memory target made up.
     """
 
     requirement: Requirement
@@ -58,6 +59,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     is_inconclusive: bool = False
     blocked_by: str = ""
     has_failed_script: bool = False  # that of --reset or --look
+    unanswered_scripts: frozenset[str] = frozenset()
     frames: list[str] = []
 
 
@@ -80,6 +82,9 @@ def verify(
     with closing(_evaluate_all(Kit(subject), scenarios)) as results:
         for verdict, kit in results:
             id = verdict.requirement.id
+            if "params" in verdict.requirement.needs:  # the others do not test the plugin's work
+                scripts = frozenset(kit.monitor.unanswered_scripts)
+                verdict = msgspec.structs.replace(verdict, unanswered_scripts=scripts)
             verdicts[id], monitors[id] = verdict, kit.monitor
             if id in scenarios:
                 on_verdict(verdict)
@@ -211,8 +216,7 @@ def _evaluate(
         return Verdict(requirement=requirement, status="n/a", seen=f"{exc}{kit.caveat}")
     except ConformanceError as exc:
         return _verdict_after_failure(exc, kit, requirement)
-    seen = kit.generated_note if requirement.id == BASELINE_ID else ""
-    return Verdict(requirement=requirement, status="passed", seen=seen)
+    return Verdict(requirement=requirement, status="passed", seen=kit.note)
 
 
 def _verdict_after_failure(error: ConformanceError, kit: Kit, requirement: Requirement) -> Verdict:

@@ -17,6 +17,7 @@ from preflight.errors import PreflightError
 from preflight.events import TargetInfo
 from preflight.plugins.files import DENIED, NOT_FOUND
 from preflight.plugins.verify.forwarding import FORWARD_METHODS, KitForwards
+from preflight.plugins.verify.script_log import ScriptLog, Writes
 
 LINUX = TargetInfo(family="linux", runtime_kind="posix-shell")
 SCRIPT_TIMEOUT_S = 60.0
@@ -45,7 +46,8 @@ class Answer(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A canned result for scripts that contain ``match``.
 
     With ``after``, it applies only once a script containing that text has run. This can model a
-    service that is up after being started.
+    service that is up after being started. ``read_only`` says that the script has no effect, so
+    a run may leave it out.
     """
 
     match: str
@@ -53,6 +55,7 @@ class Answer(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     stdout: str = ""
     stderr: str = ""
     exit_code: int = 0
+    read_only: bool = False
 
 
 class InitialFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -70,6 +73,9 @@ class KitTarget(Protocol):
 
     unsimulated: str
     """The first script since the last reset that could not be simulated, or ``NO_SERVICES``."""
+
+    scripts: ScriptLog
+    """The scripts since the last reset that were not simulated. A real target has none."""
 
     forwards: KitForwards
     """The open forwards. Only a real target ever has any."""
@@ -94,6 +100,10 @@ class KitTarget(Protocol):
 
     def state(self) -> dict[str, bytes] | None:
         """Return a snapshot for comparison, or None if the state cannot be observed."""
+        ...
+
+    def writes(self) -> Writes:
+        """Return the simulated files that have changed since the last reset."""
         ...
 
 
@@ -123,11 +133,17 @@ class MemoryTarget:
         """Restore the initial files."""
         self.files = dict(self._initial_files)
         self._history: list[str] = []
+        self.scripts = ScriptLog()
         self.unsimulated = ""
 
     def state(self) -> dict[str, bytes]:
         """Return a copy of all files."""
         return dict(self.files)
+
+    def writes(self) -> Writes:
+        """Return the files that have changed since the last reset."""
+        changed = self.files.items() ^ self._initial_files.items()
+        return frozenset((path, self.files.get(path)) for path, _ in changed)
 
     def perform(self, method: str, params: Mapping[str, object]) -> dict[str, object]:
         """Perform a handle operation and return its result. Raises :class:`OperationError`."""
@@ -162,6 +178,8 @@ class MemoryTarget:
         for answer in self._answers:
             applies = not answer.after or any(answer.after in earlier for earlier in before)
             if answer.match in script and applies:
+                if not answer.read_only:
+                    self.scripts.add_answered(script, answer.match, self.writes())
                 return command_result(answer.stdout, answer.stderr, answer.exit_code)
         output, exit_code = self._simulate(script)
         if exit_code:
@@ -203,6 +221,7 @@ class MemoryTarget:
                 pass
             case _:
                 self.unsimulated = self.unsimulated or script
+                self.scripts.unanswered.add(script)
         return "", 0
 
     def _entries_under(self, folder: str) -> list[str]:
@@ -219,6 +238,7 @@ class LocalTarget:
     ) -> None:
         """``machine`` is the engine's target for this machine, through which forwards connect."""
         self.unsimulated = ""
+        self.scripts = ScriptLog()
         self.is_resettable = bool(reset_script)
         self.is_real = True
         self.forwards = KitForwards(machine)
@@ -244,6 +264,10 @@ class LocalTarget:
             return None
         lines = Counter(self._run_checked("look", self._snapshot_script).splitlines())
         return {line: str(count).encode() for line, count in lines.items()}
+
+    def writes(self) -> Writes:
+        """Return nothing, since no file is simulated."""
+        return frozenset()
 
     def perform(self, method: str, params: Mapping[str, object]) -> dict[str, object]:
         """Perform a handle operation and return its result. Raises :class:`OperationError`."""

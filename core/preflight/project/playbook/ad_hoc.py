@@ -25,11 +25,23 @@ NOT_KEPT = b"# This command contained a secret, and was not kept.\n"
 
 NO_INPUT_ON_WINDOWS = "--stdin is not for Windows: send the data with a file task"
 
+NO_USER_ON_WINDOWS = "--become-user is not for Windows: use a task with become: {user, password}"
+
 _IS_WINDOWS = "facts.os.family == 'windows'"
-_NO_USER_ON_WINDOWS = "--become-user is not for Windows: use a task with become: {user, password}"
 _MAX_NAME_CHARS = 60
 _BARE_WORD = lazy_pattern(r"-[A-Za-z]\w*|[\w/\\.][\w/\\.:-]*")  # a bare -a.b would be split
 _SINGLE_QUOTE = lazy_pattern("['\u2018-\u201b]")  # PowerShell also accepts typographic quotes
+
+
+def become_as(user: str) -> dict[str, object]:
+    """Return a task's ``become`` for ``--become-user``."""
+    return {**BECOME, "user": as_literal(user)}
+
+
+def user_guard() -> dict[str, object]:
+    """Return a task that refuses ``--become-user`` on a target that turns out to be Windows."""
+    refusal = {"that": f"not ({_IS_WINDOWS})", "fail_msg": NO_USER_ON_WINDOWS}
+    return {"name": "--become-user", "assert": refusal}
 
 
 def implies_windows(transport: str) -> bool | None:
@@ -70,10 +82,10 @@ def ad_hoc_playbook(
         "powershell": {"script": as_literal(powershell)},
     }
     if user:
-        posix["become"] = {**BECOME, "user": as_literal(user)}
+        posix["become"] = become_as(user)
     if user or has_input:
         del windows["powershell"]
-        refusal = _NO_USER_ON_WINDOWS if user else NO_INPUT_ON_WINDOWS
+        refusal = NO_USER_ON_WINDOWS if user else NO_INPUT_ON_WINDOWS
         windows["assert"] = {"that": False, "fail_msg": refusal}
     tasks: list[object] = [windows if is_windows == {True} else posix]
     if is_windows not in ({True}, {False}):

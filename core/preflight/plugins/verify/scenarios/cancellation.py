@@ -24,7 +24,12 @@ from preflight.plugins.verify.kit import (
     Once,
     Scenario,
 )
-from preflight.plugins.verify.scenarios.idempotence import hold, recover
+from preflight.plugins.verify.scenarios.idempotence import (
+    describe_lost_script,
+    hold,
+    recover,
+    require_no_lost_script,
+)
 
 GRACE_S = 2.0
 """Seconds for a plugin to respond to a cancelled call (docs/plugins/protocol.md, section 4)."""
@@ -101,11 +106,14 @@ def survives_at_every_point(kit: Kit) -> None:
 
 def recovers_after_cleanup(kit: Kit) -> None:
     """Check that no clean-up leaves the target in a state that misleads the next run."""
-    for outcome in kit.at_each_point(_cancel_once):
+    outcomes = list(kit.at_each_point(_cancel_once))
+    for outcome in outcomes:
         if outcome.cleanup_error and outcome.caveat:
             raise InconclusiveError(outcome.cleanup_error + outcome.caveat)
         if outcome.cleanup_error:
             raise ConformanceError(outcome.cleanup_error, outcome.frames)
+    for outcome in outcomes:
+        require_no_lost_script(kit, outcome.lost_script, outcome.frames)
 
 
 def _require_response(outcome: CancelOutcome) -> None:
@@ -146,7 +154,7 @@ def _cancel(kit: Kit, point: InterruptPoint) -> CancelOutcome:
             conversation.serve(call.held)
             answered = bool(conversation.read_until(lambda new: is_response(new, call.id), GRACE_S))
         cleaned_up = conversation.served[served_before:]
-        next_call_error = cleanup_error = ""
+        next_call_error = cleanup_error = lost_script = ""
         if answered and not any(other.next_call_error for other in earlier):
             try:
                 kit.require_alive(conversation, f"after a cancel at {op}")
@@ -154,7 +162,8 @@ def _cancel(kit: Kit, point: InterruptPoint) -> CancelOutcome:
                 next_call_error = str(exc)
         if cleaned_up and answered and not next_call_error:
             try:
-                recover(conversation, kit)
+                recover(conversation, kit, point)
+                lost_script = describe_lost_script(kit, f"the clean-up of a cancel at {op}")
             except ConformanceError as exc:
                 cleanup_error = f"after the clean-up of a cancel at {op}: {exc}"
         return CancelOutcome(
@@ -165,6 +174,7 @@ def _cancel(kit: Kit, point: InterruptPoint) -> CancelOutcome:
             next_call_error=next_call_error,
             cleaned_up=cleaned_up,
             cleanup_error=cleanup_error,
+            lost_script=lost_script,
             caveat=kit.caveat,
             frames=conversation.log.frames,
         )

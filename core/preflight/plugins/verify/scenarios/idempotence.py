@@ -3,14 +3,26 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 
 from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.extensions import DEVICE
 from preflight.plugins.protocol import DeviceInfo
 from preflight.plugins.verify.conversation import CallOutcome, ConformanceError, Conversation
-from preflight.plugins.verify.kit import Baseline, InterruptPoint, Kit, NotApplicableError, Scenario
+from preflight.plugins.verify.kit import (
+    Baseline,
+    InconclusiveError,
+    InterruptPoint,
+    Kit,
+    NotApplicableError,
+    Scenario,
+)
 
 _RESET = "--reset SCRIPT, to undo the change that an earlier scenario made"
+_INTERRUPTED_NOTE = (
+    'the run after an interrupted apply got "interrupted": true. Only a run from the same checkout '
+    "gets this flag, so keep a mark on the target for work that must not be lost"
+)
 
 
 def record_baseline(kit: Kit) -> None:
@@ -24,13 +36,16 @@ def record_baseline(kit: Kit) -> None:
             raise NotApplicableError(f"check finds nothing to do: specify {hint}")
         applied = _succeed(conversation, kit, "apply")
         state = kit.state()
+        scripts = kit.target.scripts.finished(kit.target.writes())
         still_needs_change = _succeed(conversation, kit, "check").result["needs_change"]
         kit.baseline = Baseline(
             check_ops=checked.op_count,
             apply_ops=applied.op_count,
             still_needs_change=still_needs_change is True,
             state=state,
+            scripts=scripts,
         )
+    kit.note = kit.generated_note
 
 
 def check_is_read_only(kit: Kit) -> None:
@@ -69,19 +84,40 @@ def apply_again(kit: Kit) -> None:
 
 def killed_anywhere(kit: Kit) -> None:
     """Kill the plugin at each operation and check that a new process recovers."""
-    for _ in kit.at_each_point(_killed_at):
-        pass
+    # A lost script is reported last, so that it hides no certain failure at a later point.
+    for lost_script, frames in list(kit.at_each_point(_killed_at)):
+        require_no_lost_script(kit, lost_script, frames)
+    kit.note = _INTERRUPTED_NOTE
 
 
-def _killed_at(kit: Kit, point: InterruptPoint) -> None:
+def _killed_at(kit: Kit, point: InterruptPoint) -> tuple[str, list[str]]:
     with kit.ready() as conversation:
         hold(conversation, kit, point)
     with kit.ready(reset=False) as conversation:
         try:
-            recover(conversation, kit)
+            recover(conversation, kit, point)
         except ConformanceError as exc:
             message = f"after a kill at {point}: {exc}"
             raise ConformanceError(message, exc.frames or conversation.log.frames) from exc
+        return describe_lost_script(kit, f"a kill at {point}"), conversation.log.frames
+
+
+def describe_lost_script(kit: Kit, interruption: str) -> str:
+    """Describe an answered script of the baseline that a recovery has left out, or return ""."""
+    script = kit.target.scripts.first_lost(_baseline(kit).scripts)
+    return script and (
+        f"after {interruption} and the next run, {excerpt(script)!r} has not run as in an "
+        "uninterrupted apply: keep a mark on the target until the script has run, "
+        "or give its answer read_only: true if it only reads"
+    )
+
+
+def require_no_lost_script(kit: Kit, description: str, frames: Sequence[str]) -> None:
+    """Fail for a lost script only with ``--strict``, because the script may only read."""
+    if description and kit.subject.is_strict:
+        raise ConformanceError(description, frames)
+    if description:
+        raise InconclusiveError(description)
 
 
 def hold(conversation: Conversation, kit: Kit, point: InterruptPoint) -> CallOutcome:
@@ -91,11 +127,12 @@ def hold(conversation: Conversation, kit: Kit, point: InterruptPoint) -> CallOut
     return conversation.call(point.method, kit.params, hold_at=point.number)
 
 
-def recover(conversation: Conversation, kit: Kit) -> None:
+def recover(conversation: Conversation, kit: Kit, point: InterruptPoint) -> None:
     """Check that a run after an interruption ends like the baseline."""
     baseline = _baseline(kit)
-    if _succeed(conversation, kit, "check").result["needs_change"]:
-        _succeed(conversation, kit, "apply")
+    interrupted = point.method == "apply"
+    if _succeed(conversation, kit, "check", interrupted=interrupted).result["needs_change"]:
+        _succeed(conversation, kit, "apply", interrupted=interrupted)
     if changed := _difference(baseline.state, kit.state()):
         raise ConformanceError(f"the next run differs from an uninterrupted one in: {changed}")
     if (
@@ -105,8 +142,11 @@ def recover(conversation: Conversation, kit: Kit) -> None:
         raise ConformanceError("the next run's final check differs from an uninterrupted run's")
 
 
-def _succeed(conversation: Conversation, kit: Kit, method: str) -> CallOutcome:
-    outcome = conversation.call(method, kit.params)
+def _succeed(
+    conversation: Conversation, kit: Kit, method: str, *, interrupted: bool = False
+) -> CallOutcome:
+    flag = {"interrupted": True} if interrupted else {}
+    outcome = conversation.call(method, {**kit.params, **flag})
     if outcome.error:
         raise ConformanceError(f"{method} failed: {outcome.error}", conversation.log.frames)
     if method == "check" and not isinstance(outcome.result.get("needs_change"), bool):

@@ -1,0 +1,78 @@
+"""``plugin verify`` and the scripts that its in-memory target does not simulate."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from tests.e2e.plugins.test_plugin_verify import verify
+
+PLUGIN = """\
+#!/usr/bin/env python3
+import uuid
+from preflight_sdk import ApplyResult, CheckResult, serve
+
+class Page:
+    name, version = "page", "1"
+
+    def check(self, ctx, args, handle):
+        is_due = handle.get_optional_file("/due") is not None
+        return CheckResult(is_due or handle.get_optional_file("/page") != b"new")
+
+    def apply(self, ctx, args, handle):
+        if args.get("marks"):
+            handle.put_file("/due", b"")
+        handle.put_file("/page", b"new")
+        if handle.run_command('player "status"').stdout == "running":
+            handle.run_command(f"player reload {uuid.uuid4()}")
+        handle.run_command("rm -f /due")
+        return ApplyResult()
+
+serve(Page)
+"""
+STATUS = {"match": "status", "stdout": "running", "read_only": True}
+
+
+def run(folder: Path, params: object, *arguments: str) -> tuple[int, str]:
+    path = folder / "preflight-plugin-page"
+    path.write_text(PLUGIN)
+    path.chmod(0o755)
+    completed = verify(folder, path, "--params", json.dumps(params), *arguments)
+    return completed.returncode, completed.stdout + completed.stderr
+
+
+def test_strict_fails_until_the_printed_line_is_an_answer(tmp_path: Path) -> None:
+    code, report = run(tmp_path, {"marks": True}, "--strict")
+    assert code == 1
+    assert """not tested: no answer for 'player "status"'""" in report
+    assert "Only a run from the same checkout" in report
+    (line,) = [line for line in report.splitlines() if line.startswith("- ")]
+    answers = line.replace('"stdout": ""', '"stdout": "running"') + "\n- {match: reload}\n"
+    (tmp_path / "answers.yml").write_text(answers)
+    code, report = run(tmp_path, {"marks": True}, "--strict", "--answers", "answers.yml")
+    assert code == 0, report
+
+
+def test_lost_reload_fails_with_strict(tmp_path: Path) -> None:
+    answers = json.dumps([STATUS, {"match": "reload"}])
+    code, report = run(tmp_path, {}, "--strict", "--answers", answers)
+    assert code == 1
+    assert "FAILED V2-KO-01" in report
+    assert "and the next run, 'player reload " in report
+
+
+@pytest.mark.tier("full")
+def test_without_strict_the_findings_are_only_reported(tmp_path: Path) -> None:
+    code, report = run(tmp_path, {}, "--answers", json.dumps([STATUS, {"match": "reload"}]))
+    assert (code, "and the next run, 'player reload " in report) == (0, True), report
+    code, report = run(tmp_path, {}, "--output", "json")
+    assert (code, json.loads(report)["unanswered_scripts"]) == (0, ['player "status"'])
+
+
+@pytest.mark.tier("full")
+def test_script_that_only_reads_may_be_left_out(tmp_path: Path) -> None:
+    answers = json.dumps([{**STATUS, "stdout": "stopped"}])
+    code, report = run(tmp_path, {}, "--strict", "--answers", answers)
+    assert code == 0, report
