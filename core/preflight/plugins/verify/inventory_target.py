@@ -14,7 +14,7 @@ from threading import Thread
 from typing import TypeVar
 
 from preflight.control import RunControl
-from preflight.errors import PreflightError
+from preflight.errors import ConfigError, PreflightError
 from preflight.events import TargetInfo
 from preflight.events.bus import Bus
 from preflight.interfaces.module import TaskContext
@@ -30,6 +30,7 @@ from preflight.plugins.verify.targets import (
     OperationError,
     command_result,
 )
+from preflight.project.playbook.ad_hoc import NO_USER_ON_WINDOWS
 from preflight.scripting.user_session import in_session
 
 T = TypeVar("T")
@@ -105,8 +106,12 @@ class _Machine(LocalTarget):
 
     async def authorize(self) -> None:
         """Try ``become`` once, so that a refusal by sudo is not blamed on the plugin."""
-        if self._ctx.become is not None:
-            await self._ctx.exec("exit 0")
+        become = self._ctx.become
+        if become is None:
+            return
+        if become.user != "root" and self.info.runtime_kind != "posix-shell":
+            raise ConfigError(NO_USER_ON_WINDOWS)
+        await self._ctx.exec("exit 0")
 
     def _run(self, script: str) -> dict[str, object]:
         if self._ctx.become is not None and self.info.runtime_kind == "posix-shell":

@@ -37,7 +37,7 @@ from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario
 def become(kit: Kit) -> None:
     """Check and apply with an account."""
     _require(kit, BECOME)
-    params = {**kit.params, "become": {"user": "root"}}
+    params = {**kit.params, "become": {"user": kit.subject.become_user or "root"}}
     with kit.ready(capabilities=[BECOME]) as conversation:
         for method in ("check", "apply"):
             if error := conversation.call(method, params).error:
