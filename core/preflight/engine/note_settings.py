@@ -19,7 +19,7 @@ from preflight.history.target_history import summarize_runs
 from preflight.notes.answers import Stop
 from preflight.notes.changes import ChangeNote, ChangeSettings
 from preflight.notes.settings import NoteSettings
-from preflight.notes.storage import Origin, Run
+from preflight.notes.storage import JournalEntry, Origin, Run
 from preflight.project.checkout import read_checkout
 from preflight.project.playbook.builtin_steps import BuiltinSteps
 from preflight.project.rollout import RolloutOptions
@@ -148,6 +148,21 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         only_checks=request.dry_run and not prepared.saves_review,
         project_folder=str(project.folder) if checkout.committed_at and not request.bundle else "",
     )
+
+
+def journal_entry(
+    prepared: Prepared, run_id: str, user: str, changes: ChangeSettings | None
+) -> JournalEntry | None:
+    """Return what the journals of all targets say about this run, if it can change anything."""
+    if prepared.request.dry_run or prepared.request.health == "only":
+        return None
+    now, playbook = datetime.now(UTC), prepared.playbook
+    entry = JournalEntry(at=now, written_at=now, run=run_id, user=user)
+    if changes is None:  # a one-off command
+        return entry
+    note = changes.note
+    name = note.playbook if changes.is_bundle else playbook.name or playbook.path.name
+    return replace(entry, at=note.at, playbook=name, commit=note.commit, has_edits=note.has_edits)
 
 
 def _recorded_runs(prepared: Prepared) -> frozenset[str]:

@@ -6,16 +6,21 @@ The controller has its own record, so a note that cannot be read or written fail
 from __future__ import annotations
 
 import asyncio
+from binascii import a2b_base64
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from typing import Literal, TypeVar, cast
+from datetime import datetime
+from typing import Annotated, Literal, NamedTuple, TypeVar, cast
 
 import msgspec
 
-from preflight.errors import PreflightError
+from preflight.errors import PreflightError, TargetError
 from preflight.interfaces.target import Script, ScriptTarget, Target
 
 T = TypeVar("T")
+
+JOURNAL_DAYS = 400
+JOURNAL_BYTES = 256 * 1024
 
 _MAX_HISTORY = 100
 _TIMEOUT_S = 15.0
@@ -44,6 +49,37 @@ PATH=/dev/null printf %s "$text" >"$f.$$" 2>/dev/null || cat >"$f.$$" <<END
 $text
 END
 [ $? = 0 ] && [ -s "$f.$$" ] && mv -f "$f.$$" "$f" || { rm -f "$f.$$"; exit 1; }
+"""
+# Appending is safe while another run writes too. The line feed in front ends a line that a full
+# disk has torn. Only the first lines can expire, so that a wrong clock cannot erase a journal.
+_APPEND = f"""\
+entry=$ENTRY; unset ENTRY
+append() {{
+    p=$d; while [ ! -e "$p/" ]; do p=${{p%/*}}; done
+    [ -O "$p/" ] && {{ [ -f "$j" ] || [ ! -e "$j" ]; }} || return
+    umask 077
+    [ -d "$d" ] || mkdir -p "$d" || return
+    PATH=/dev/null printf '\\n%s\\n' "$entry" >>"$j" || cat >>"$j" <<END
+
+$entry
+END
+    size=$(wc -c <"$j") || return
+    if [ $size -gt {JOURNAL_BYTES} ]; then
+        tail -c {JOURNAL_BYTES * 7 // 8} "$j" | sed 1d >"$j.$$"
+    else
+        count=0 expired=0
+        while [ $((count += 1)) -le 40 ] && read -r line; do
+            case $line in '{{"at":"'[1-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]T*)
+                day=${{line%%T*}}; day=${{day##*\\"}}; month=${{day%-*}}
+                [ "${{day%%-*}}${{month#*-}}${{day##*-}}" -lt "$first_day" ] || break
+                expired=$count
+            esac
+        done <"$j"
+        [ $expired != 0 ] || return
+        sed "1,${{expired}}d" "$j" >"$j.$$"
+    fi && [ -s "$j.$$" ] && mv -f "$j.$$" "$j" || rm -f "$j.$$"
+}}
+append 2>/dev/null
 """
 
 
@@ -141,6 +177,36 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     unproven_tasks: frozenset[str] = frozenset()  # of all rollouts since a soak ended; since 0.17
 
 
+class JournalTask(msgspec.Struct, frozen=True, array_like=True):
+    """A task, or a built-in action, that has changed a target. Its name is not rendered."""
+
+    key: str
+    name: str
+    outcome: Literal["changed", "failed", "cancelled"]
+
+
+class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """One line of a target's journal. The scripts that remove old lines expect ``at`` first."""
+
+    at: Annotated[datetime, msgspec.Meta(tz=True)]  # when the run began
+    written_at: Annotated[datetime, msgspec.Meta(tz=True)]
+    run: str
+    user: str
+    playbook: str = ""  # empty for a one-off command
+    program: str = ""  # that a one-off command runs, or its module
+    commit: Annotated[str, msgspec.Meta(pattern=r"\A[0-9a-f]*\Z")] = ""
+    has_edits: bool = False
+    tasks: tuple[JournalTask, ...] | None = None  # None in the line that opens an entry
+
+
+class JournalLine(NamedTuple):
+    """A line to append to the journal ``name``, whose lines from before ``first_day`` expire."""
+
+    name: str
+    text: str
+    first_day: str  # such as 20270131
+
+
 def latest(entries: Iterable[T]) -> tuple[T, ...]:
     """Return the last ``_MAX_HISTORY`` distinct entries, in the order of their first occurrence."""
     return tuple(dict.fromkeys(entries))[-_MAX_HISTORY:]
@@ -179,7 +245,12 @@ async def write_file(
 
 
 async def exchange(
-    target: Target, name: str, content: bytes, known: bytes = b"", others: Mapping[str, str] = {}
+    target: Target,
+    name: str,
+    content: bytes,
+    known: bytes = b"",
+    others: Mapping[str, str] = {},
+    journal: JournalLine | None = None,
 ) -> str | None:
     """Write or read a file in the notes folder, in one round trip. Return ``None`` on failure.
 
@@ -190,30 +261,59 @@ async def exchange(
       written.
 
     ``others`` are the texts of additional files, by name, which are written after ``content``.
+    The ``journal`` gets its line first, whatever becomes of the file, whose ``name`` may be empty.
     """
     with suppress(PreflightError, TimeoutError):
         async with asyncio.timeout(_TIMEOUT_S):
             if target.info.runtime_kind == "posix-shell":
-                script = f"{_FOLDER}f=$d/{name}\n{_KEEP_IF_CHANGED if known else ''}"
-                script += _WRITE if content else _READ
-                env = {"NOTE": content.decode(), "KNOWN": known.decode()}
+                script, env = _FOLDER, {"NOTE": content.decode(), "KNOWN": known.decode()}
+                if journal:
+                    script += f"j=$d/{journal.name} first_day={journal.first_day}\n{_APPEND}:\n"
+                    env["ENTRY"] = journal.text
+                if name:
+                    script += f"f=$d/{name}\n{_KEEP_IF_CHANGED if known else ''}"
+                    script += _WRITE if content else _READ
                 for number, (other, text) in enumerate(others.items()):
                     script += f"f=$d/{other} NOTE=$NOTE_{number}\n{_WRITE}"
                     env[f"NOTE_{number}"] = text
                 result = await target.exec(script, env=env, short=True, keep_bytes=_MAX_BYTES)
                 return result.text if result.exit_code == 0 else None
             if target.info.runtime_kind == "windows-powershell":
-                from importlib.resources import files  # slow to import
-
-                text = (files("preflight.notes") / "note.ps1").read_text(encoding="ascii")
                 params = {
                     "name": name,
                     "text": content.decode(),
                     "known": known.decode(),
                     "others": [{"name": other, "text": others[other]} for other in others],
+                    "journal": journal and journal._asdict(),
                 }
-                reply = await cast("ScriptTarget", target).call(
-                    Script(name="note", text=text), params
-                )
-                return str(reply.get("text", ""))
+                return await _call_script(target, "note", params)
     return None  # also for a device, which has no files
+
+
+async def read_from(target: Target, name: str, offset: int) -> bytes:
+    """Return a file in the notes folder from ``offset`` on. Raises ``PreflightError``.
+
+    A file that does not exist is empty, and a device has no files.
+    """
+    if target.info.runtime_kind == "windows-powershell":
+        params = {"name": name, "offset": offset, "limit": _MAX_BYTES}
+        return a2b_base64(await _call_script(target, "read-from", params))
+    if target.info.runtime_kind != "posix-shell":
+        return b""
+    script = f"""{_FOLDER}f=$d/{name}
+[ -e "$f" ] || exit 0
+[ -f "$f" ] || {{ echo "$f is not a file" >&2; exit 1; }}
+tail -c +{offset + 1} "$f"
+"""
+    result = await target.exec(script, short=True, keep_bytes=_MAX_BYTES)
+    if result.exit_code != 0:
+        raise TargetError(result.error_text.strip() or f"cannot read {name}")
+    return result.stdout
+
+
+async def _call_script(target: Target, name: str, params: Mapping[str, object]) -> str:
+    from importlib.resources import files  # slow to import
+
+    text = (files("preflight.notes") / f"{name}.ps1").read_text(encoding="ascii")
+    reply = await cast("ScriptTarget", target).call(Script(name=name, text=text), params)
+    return str(reply.get("text", ""))
