@@ -51,7 +51,7 @@ from preflight.engine.asked_checks import digest_checks, record_asked
 from preflight.engine.concurrent_runs import Contention
 from preflight.engine.config_paths import plugins_with_config_files, with_config_paths
 from preflight.engine.halts import settle_halts, with_halt_settings
-from preflight.engine.note_settings import change_settings, note_settings
+from preflight.engine.note_settings import change_settings, journal_entry, note_settings
 from preflight.engine.preparation import Prepared
 from preflight.engine.process_count import process_count
 from preflight.engine.run_config import (
@@ -529,13 +529,19 @@ class Engine:
         changes = await change_settings(prepared, self.run_id, _user())
         changes = changes and replace(changes, places=prepared.project.places)
         notes = self._complete_notes(self._config.notes, changes)
+        entry = journal_entry(prepared, self.run_id, _user(), changes)
         self._config = replace(
-            self._config, discovery=prepared.discovery, change_settings=changes, notes=notes
+            self._config,
+            discovery=prepared.discovery,
+            change_settings=changes,
+            journal_entry=entry,
+            notes=notes,
         )
         self._context = replace(
             self._context,
             module_inputs=self._config.module_inputs_lookup(),
             change_settings=changes,
+            journal_entry=entry,
             notes=notes,
         )
 

@@ -26,6 +26,7 @@ from preflight.module_support.effects import plugin_effects
 from preflight.modules import BUILTINS, is_builtin
 from preflight.notes.changes import ChangeSettings
 from preflight.notes.settings import NoteSettings
+from preflight.notes.storage import JournalEntry
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.plugins.descriptors import DescriptorCache, may_become
@@ -79,6 +80,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     tracked_tasks: frozenset[str] = frozenset()
     notes: NoteSettings | None = None
     change_settings: ChangeSettings | None = None
+    journal_entry: JournalEntry | None = None
     estimates_uploads: bool = False
     checkout_folder: Path | None = None  # the project, unless this is a bundle
     warning_policy: WarningPolicy = WarningPolicy()
@@ -153,6 +155,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             state=state,
             notes=self.notes,
             change_settings=self.change_settings,
+            journal_entry=self.journal_entry,
             module_inputs=self.module_inputs_lookup(),
             template_guards=self.template_guards,
         )

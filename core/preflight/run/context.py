@@ -20,6 +20,7 @@ from preflight.notes.answers import NotedHandler
 from preflight.notes.changes import ChangeSettings, ChangeTracker
 from preflight.notes.keeper import NoteKeeper
 from preflight.notes.settings import NoteSettings
+from preflight.notes.storage import JournalEntry
 from preflight.notes.storage import Due
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
@@ -164,6 +165,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     state: StateStore | None = None
     notes: NoteSettings | None = None
     change_settings: ChangeSettings | None = None
+    journal_entry: JournalEntry | None = None  # without the tasks, which differ by target
     module_inputs: Callable[[str], ModuleInputs] = lambda _: ModuleInputs()
     template_guards: TemplateGuards | None = None
     connection_scope: Callable[[TargetPlan], AbstractAsyncContextManager[None]] = lambda _: (
