@@ -32,7 +32,7 @@ _MENTIONS_LATER_VERSION = re.compile(rf"\bv?{LATER_VERSIONS[0]}\b")
 _CORRECT_IT = "correct its response to initialize"
 _ABOUT_VERSIONS = re.compile("protocol|version", re.IGNORECASE)
 _MAX_CAPABILITIES = 1000  # per plugin, since the list is displayed and recorded
-_MAX_TEXT_CHARS = 200  # for a name, version or capability
+_MAX_TEXT_CHARS = 200  # for a name, version, description or capability
 
 
 class LaterVersionError(PluginError):
@@ -117,6 +117,7 @@ class Handshake(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     version: str
+    description: str = ""
     protocol_version: int
     capabilities: Capabilities
     max_message_bytes: int
@@ -176,9 +177,12 @@ def read_handshake(
     names = (item for item in as_list(listed)[:_MAX_CAPABILITIES] if isinstance(item, str))
     offered = {name for name in names if len(name) <= _MAX_TEXT_CHARS}
     limit = response.get("max_message_bytes")
+    params_schema = _schema(response, "params_schema", offered)
+    description = _first_line(response) or _first_line(params_schema or {})
     return Handshake(
         name=_text(response.get("name")),
         version=_text(response.get("version")),
+        description=description,
         protocol_version=version,
         capabilities=Capabilities(
             host=sorted(capabilities),
@@ -186,7 +190,7 @@ def read_handshake(
             negotiated=sorted(offered & set(capabilities)),
         ),
         max_message_bytes=limit if is_int(limit) and limit > 0 else DEFAULT_LIMIT,
-        params_schema=_schema(response, "params_schema", offered),
+        params_schema=params_schema,
         config_schema=_schema(response, "config_schema", offered),
         applies_together=response.get("applies_together") is True,
     )
@@ -252,6 +256,10 @@ def is_int(value: object) -> TypeGuard[int]:
 
 def _text(value: object) -> str:
     return value[:_MAX_TEXT_CHARS] if isinstance(value, str) else ""
+
+
+def _first_line(described: dict[str, object]) -> str:
+    return _text(described.get("description")).strip().partition("\n")[0].rstrip()
 
 
 def _protocol_error(message: str) -> PluginError:
