@@ -113,6 +113,7 @@ class Warn(StrEnum):
     RETRY_DIFFERS = _Declared("retry_differs", Default.WARN)
     REVIEW_ALREADY_APPLIED = _Declared("review_already_applied", Default.GUARD)
     ROLLOUT_STOPPED = _Declared("rollout_stopped", Default.GUARD)
+    RUN_OUTDATED = _Declared("run_outdated", Default.GUARD)
     STATE_NOT_KEPT = _Declared("state_not_kept", Default.WARN)
     STDIN_NOT_READ = _Declared("stdin_not_read", Default.ERROR)
     TARGET_BUSY = _Declared("target_busy", Default.WARN)
