@@ -26,6 +26,8 @@ from pkgutil import walk_packages
 from tempfile import TemporaryDirectory
 from typing import IO, Self
 
+from preflight.system.umask import current_umask
+
 ROOT = Path(__file__).parents[2]
 HEADLESS = str(Path(sys.executable).with_name("preflight"))
 
@@ -69,7 +71,7 @@ class PreloadedProcess:
         theirs.detach()
         for end in fds:
             os.close(end)
-        request = [list(args), str(folder), dict(env), session, first]
+        request = [list(args), str(folder), dict(env), session, first, current_umask()]
         self._control.sendall(json.dumps(request).encode() + b"\n")
         self.pid = self._read_int()
 
@@ -264,12 +266,13 @@ def _serve(server: socket.socket) -> list[int]:
 def _start_command(control: socket.socket, streams: list[int]) -> None:
     """Fork the requested command. The parent stays behind to report its exit code."""
     with control, control.makefile("rb") as lines:
-        args, folder, env, session, first = json.loads(lines.readline())
+        args, folder, env, session, first, umask = json.loads(lines.readline())
         sys.argv = [HEADLESS, *args]
         sys.path[0] = str(Path(HEADLESS).parent)
         os.environ.clear()
         os.environ.update(env)
         os.chdir(folder)
+        os.umask(umask)
         for number, stream in enumerate(streams):
             os.dup2(stream, number)
             os.close(stream)
