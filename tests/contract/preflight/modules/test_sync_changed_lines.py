@@ -92,7 +92,8 @@ async def test_dotfiles_links_and_binary_files_are_not_fetched(folder):
     folder.write(dict.fromkeys([".env", ".aws/deep/config", "sub/.npmrc", "link"], EDIT))
     folder.write({"a.png": (b"\x89PNG", b"\x89PNG2"), "a.mp4": (video, video + b"1")})
     (folder.src / "link").unlink()
-    (folder.src / "link").symlink_to(".env")
+    (folder.src.parent / "outside").write_bytes((folder.src / ".env").read_bytes())
+    (folder.src / "link").symlink_to("../outside")  # a link that stays inside would not be copied
     dotted = "a dotfile, or a file in a dot folder"
     assert await folder.shown() == {
         **dict.fromkeys([".env", ".aws/deep/config", "sub/.npmrc"], dotted),
