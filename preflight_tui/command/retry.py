@@ -98,7 +98,7 @@ def run(args: Namespace) -> int:
         return in_console.run(args)
     from msgspec import structs
 
-    from preflight.engine.concurrent_runs import released_targets
+    from preflight.engine.concurrent_runs import done_targets
     from preflight.errors import ConfigError
     from preflight.history.past_runs import find_run
     from preflight.request import retry_request
@@ -111,7 +111,7 @@ def run(args: Namespace) -> int:
     paths = [*args.only, *_chosen_targets(past_run, args.target)]
     targets = {path.partition("/")[0] for path in paths}
     is_live = past_run.finished is None and is_listening(past_run.folder)
-    if is_live and not (targets and targets <= released_targets(past_run)):
+    if is_live and not (targets and targets <= done_targets(past_run)):
         raise ConfigError(
             f"run {past_run.run_id} is still in progress: wait for it to finish. "
             f"To watch or cancel it: preflight-tui attach {past_run.run_id}"

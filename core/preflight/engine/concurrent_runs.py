@@ -3,17 +3,21 @@
 A run counts while its socket listens. Its ``run_started`` names its targets, and until then its
 *claim* does. Runs that may wait or leave look and claim under one lock. An apply that yields to
 nobody, as with ``--if-busy go``, claims without the lock.
+
+A run *holds* its targets, except those that it is done with and those that it has *released*, which
+it does while it waits for offline targets. Each release is an empty file in the run's folder, so
+that even on a full disk the run can claim the target again, by deleting the file.
 """
 
 from __future__ import annotations
 
 import asyncio
+import hashlib
 import os
 import time
 from collections.abc import Awaitable, Callable, Collection, Generator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from datetime import datetime
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -35,6 +39,8 @@ if TYPE_CHECKING:
     from preflight.engine.preparation import Prepared
 
 _CLAIM_NAME = "claim.json"
+_RELEASED_NAME = "released"
+_QUEUED_NAME = "queued"  # exists while the run waits for other runs
 DEFAULT_WAIT_S = 600
 _POLL_S = 0.2
 
@@ -82,6 +88,8 @@ class Contention:
         self._waits_for_applies = waits_by_default(prepared.request) and not (
             is_script or prepared.warning_policy.is_ignored(Warn.TARGET_BUSY)
         )
+        self._folder = Path()  # of this run, once it has claimed
+        self._sharing: list[ActiveRun] = []  # also those that have released the shared targets
         self._others = self._look()
 
     @property
@@ -95,6 +103,7 @@ class Contention:
 
     def claim(self, folder: Path, warn: Callable[[NamedWarning], None]) -> None:
         """Make the run in ``folder`` visible to others. Its socket must be listening already."""
+        self._folder = folder
         targets, dry_run, is_script = self._targets, self._request.dry_run, self._is_script
         if self._yields:
             with claiming(folder, targets, dry_run=dry_run, is_script=is_script, warn=warn):
@@ -109,7 +118,7 @@ class Contention:
 
     def warnings(self) -> list[NamedWarning]:
         """Return one warning for each other run."""
-        awaited = self._awaited()
+        awaited = self._awaited(self._others)
         return [
             Warn.TARGET_BUSY.saying(
                 f"{other}; waiting for it to finish" if other in awaited else str(other)
@@ -119,27 +128,71 @@ class Contention:
 
     def waiter(self) -> Callable[[], Awaitable[None]] | None:
         """Return a function that waits for the run's turn, or ``None`` if it need not wait."""
-        awaited = self._awaited()
-        wait = wait_for_targets if self._waits_for_applies else wait_for_runs
-        return partial(wait, awaited) if awaited else None
+        return self._wait if self._awaited(self._others) else None
 
-    def _awaited(self) -> list[ActiveRun]:
-        if self._request.if_busy == "wait":
-            return self._others
+    def release(self, target: str) -> None:
+        """Let other runs have a target, until :meth:`claim_again` succeeds."""
+        mark = _release_mark(self._folder, target)
+        with suppress(OSError):  # on a full disk, the run keeps the target
+            mark.parent.mkdir(exist_ok=True)
+            mark.touch()
+
+    def claim_again(self, target: str) -> str:
+        """Take a released target back and return "", or return the id of the run that holds it.
+
+        A queued run does not count. It may be waiting for this run, and looks again as it starts.
+        """
+        mark, project = _release_mark(self._folder, target), self._prepared.project.folder
+        with _claims_lock(self._folder):
+            if self._yields and mark.exists():
+                others = find_active_runs(project, [target], dry_run=self._request.dry_run)
+                for other in without_released(self._awaited(others)):
+                    if not (other.run.folder / _QUEUED_NAME).exists():
+                        return other.run.run_id
+            with suppress(OSError):
+                mark.unlink()
+        return ""
+
+    async def _wait(self) -> None:
+        """Wait until no earlier run is in the way. Raises :class:`ConfigError` if that is late."""
+        holds = [_Hold(active) for active in self._awaited(self._sharing)]
+        has_limit = self._waits_for_applies
+        deadline, queued = time.monotonic() + DEFAULT_WAIT_S, self._folder / _QUEUED_NAME
+        with suppress(OSError):
+            queued.touch()
+        while True:
+            with _claims_lock(self._folder):  # or a run could take a target back unnoticed
+                hold = next((h for h in holds if h.is_in_the_way(to_its_end=not has_limit)), None)
+                if hold is None:
+                    with suppress(OSError):
+                        queued.unlink()
+                    return
+            if has_limit and time.monotonic() >= deadline:
+                active = hold.active._replace(targets=hold.targets() or hold.active.targets)
+                problem = f"nothing was changed after {DEFAULT_WAIT_S // 60} minutes of waiting"
+                raise ConfigError(f"{problem}, because {active}{Advice.WAIT_FOR_RUN}")
+            await asyncio.sleep(_POLL_S)
+
+    def _awaited(self, others: list[ActiveRun]) -> list[ActiveRun]:
+        """Return the runs to which this one gives way."""
+        if self.was_told_to_yield:
+            return others
         if not self._waits_for_applies:
             return []
         retried = self._request.retry.run_id if self._request.retry else ""
-        return [other for other in self._others if other.is_apply and other.run.run_id != retried]
+        return [other for other in others if other.is_apply and other.run.run_id != retried]
 
     def _look(self, own_id: str = "") -> list[ActiveRun]:
         request, project = self._request, self._prepared.project.folder
         others = find_active_runs(project, self._targets, dry_run=request.dry_run, own_id=own_id)
-        if request.if_busy == "leave" and others:
-            raise ConfigError(f"{others[0]}{Advice.WAIT_FOR_RUN}")
+        self._sharing = others
         if request.if_busy == "wait":
-            return others
+            return [other for other in others if _Hold(other).is_in_the_way(to_its_end=True)]
+        holding = without_released(others)
+        if request.if_busy == "leave" and holding:
+            raise ConfigError(f"{holding[0]}{Advice.WAIT_FOR_RUN}")
         self._refuse_early_retry(others)
-        return without_released(others)
+        return holding
 
     def _refuse_early_retry(self, others: list[ActiveRun]) -> None:
         """Refuse to run beside the retried run if that would bypass a barrier or a throttle."""
@@ -212,9 +265,7 @@ def claiming(
     The run's socket must be listening already, or it would count as dead. If either step
     is incomplete, the run gets a warning and goes on.
     """
-    with ExitStack() as stack:
-        with suppress(OSError):  # some network file systems cannot lock a directory
-            stack.enter_context(file_lock(folder.parent))
+    with _claims_lock(folder):
         yield
         try:
             _write_claim(folder, targets, dry_run=dry_run, is_script=is_script)
@@ -264,7 +315,7 @@ def _read_claim(folder: Path) -> _Claim | None:
         return None
 
 
-def released_targets(run: PastRun) -> set[str]:
+def done_targets(run: PastRun) -> set[str]:
     """Return the targets that a live run is done with. A rollout may return to any, for a soak."""
     if run.started is not None and run.started.rollout is None:
         return {event.target for event in finished_targets(RecordReader(run.record))}
@@ -281,45 +332,43 @@ def finished_targets(reader: RecordReader) -> list[TargetFinished]:
 
 
 def without_released(active_runs: Sequence[ActiveRun]) -> list[ActiveRun]:
-    """Narrow the runs to the shared targets that they are not done with."""
+    """Narrow the runs to the shared targets that they hold."""
     return [
-        active._replace(targets=busy)
-        for active in active_runs
-        if (busy := sorted(set(active.targets) - released_targets(active.run)))
+        active._replace(targets=held) for active in active_runs if (held := _Hold(active).targets())
     ]
 
 
-async def wait_for_targets(active_runs: Sequence[ActiveRun]) -> None:
-    """Wait until the runs are done with the shared targets. Raises :class:`ConfigError` if late."""
-    deadline = time.monotonic() + DEFAULT_WAIT_S
-    for active in active_runs:
-        busy, reader = set(active.targets), RecordReader(active.run.record)
-        started = active.run.started
-        while is_listening(active.run.folder):
-            if started is not None and started.rollout is None:  # see released_targets
-                busy -= {event.target for event in finished_targets(reader)}
-            if not busy:
-                break
-            if time.monotonic() >= deadline:
-                problem = f"nothing was changed after {DEFAULT_WAIT_S // 60} minutes of waiting"
-                raise ConfigError(f"{problem}, because {active}{Advice.WAIT_FOR_RUN}")
-            await asyncio.sleep(_POLL_S)
+class _Hold:
+    """Follows which of the shared targets another run holds."""
+
+    def __init__(self, active: ActiveRun) -> None:
+        self.active = active
+        self._started = active.run.started
+        self._reader = RecordReader(active.run.record)
+        self._unfinished = set(active.targets)
+
+    def targets(self) -> list[str]:
+        folder = self.active.run.folder
+        with suppress(OSError):
+            self._started = self._started or read_run(folder).started
+        if self._started is not None and self._started.rollout is None:  # see done_targets
+            self._unfinished -= {event.target for event in finished_targets(self._reader)}
+        return sorted(name for name in self._unfinished if not _release_mark(folder, name).exists())
+
+    def is_in_the_way(self, *, to_its_end: bool) -> bool:
+        """Waiting ``to_its_end`` does not apply to a run that itself waits for offline targets."""
+        folder = self.active.run.folder
+        must_end = to_its_end and not (folder / _RELEASED_NAME).exists()
+        return (must_end or bool(self.targets())) and is_listening(folder)
 
 
-async def wait_for_runs(active_runs: Sequence[ActiveRun]) -> None:
-    """Wait until all the runs have finished or died."""
-    from preflight.run.link.client import LinkClient, LinkError
+def _release_mark(folder: Path, target: str) -> Path:
+    return folder / _RELEASED_NAME / hashlib.sha256(target.encode()).hexdigest()[:32]
 
-    for active in active_runs:
-        try:
-            link = await LinkClient.connect(active.run.folder)
-        except LinkError:
-            continue
-        try:
-            async for _ in link.batches():
-                pass
-        finally:
-            await link.close()
-        # A killed engine may close its connections before its listening socket.
-        while is_listening(active.run.folder):  # noqa: ASYNC110  # there is no event to await
-            await asyncio.sleep(0.05)
+
+@contextmanager
+def _claims_lock(folder: Path) -> Generator[None]:
+    with ExitStack() as stack:
+        with suppress(OSError):  # some network file systems cannot lock a directory
+            stack.enter_context(file_lock(folder.parent))
+        yield

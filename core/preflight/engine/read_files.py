@@ -25,9 +25,19 @@ class ReadFiles:
     def include(self, path: Path) -> bool:
         """Return whether the run reads this file, or something in this folder. Blocks."""
         path = _real(path)
-        return any(_overlap(path, own) for own in self._own_files) or any(
+        return any(_overlap(path, own) for own in self._own_files) or self.are_sent(path)
+
+    def are_sent(self, path: Path) -> bool:
+        """Like :meth:`include`, for the files that are read anew for each target."""
+        path = _real(path)
+        return any(_overlap(path, plugin) for plugin in self._plugins) or any(
             inputs.reads(path, source) for (source, _), inputs in self._sources.items()
         )
+
+    @cached_property
+    def _plugins(self) -> set[Path]:
+        tasks, discovery = self._prepared.playbook.main_tasks, self._prepared.discovery
+        return {_real(plugin.path) for task in tasks if (plugin := discovery.get(task.module))}
 
     @cached_property
     def _own_files(self) -> set[Path]:
@@ -38,8 +48,6 @@ class ReadFiles:
         paths |= {playbook.path, *(file.path for file in playbook.files)}
         for task in playbook.main_tasks:
             paths |= {step.file.parent for step in (task, *task.actions) if step.file not in paths}
-            if plugin := self._prepared.discovery.get(task.module):
-                paths.add(plugin.path)
         return set(map(_real, paths))
 
     @cached_property

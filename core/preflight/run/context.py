@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence, Set
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence, Set
 from contextlib import AbstractAsyncContextManager, nullcontext
 from pathlib import Path
 from typing import Protocol
@@ -20,8 +20,7 @@ from preflight.notes.answers import NotedHandler
 from preflight.notes.changes import ChangeSettings, ChangeTracker
 from preflight.notes.keeper import NoteKeeper
 from preflight.notes.settings import NoteSettings
-from preflight.notes.storage import JournalEntry
-from preflight.notes.storage import Due
+from preflight.notes.storage import Due, JournalEntry
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.project.inventory.hosts import Host
@@ -139,6 +138,26 @@ class StateStore(Protocol):
         ...
 
 
+class Waiting(Protocol):
+    """How a run with ``--wait-for-targets`` shares its targets, in any process."""
+
+    async def release(self, target: str) -> None:
+        """Let other runs have a target."""
+        ...
+
+    async def claim(self, target: str) -> str:
+        """Take back a target that has come online. Return the id of a run that holds it, or ""."""
+        ...
+
+    async def objection(self, target: str) -> str:
+        """Return why a target that came online late must not be changed any more, or ""."""
+        ...
+
+    async def claim_unchanged(self, targets: Collection[str]) -> set[str]:
+        """Take back and return the targets that answer, and that no other run has touched."""
+        ...
+
+
 class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     """The factories, event sinks and settings that the engine passes to the runner."""
 
@@ -154,6 +173,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     secret_names: frozenset[str] = frozenset()
     dry_run: bool = False
     wait_for_targets_s: float = 0.0
+    waiting: Waiting | None = None
     verify_folder: VerifyFolder | None = None
     review: Review | None = None
     mask: Callable[[str], str] = str

@@ -39,6 +39,9 @@ Method: TypeAlias = Literal[
     "triggers",
     "unfinished",
     "applied_by_others",
+    "release_target",
+    "claim_target",
+    "objection",
     "withdraw",
 ]
 

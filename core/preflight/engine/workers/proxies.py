@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import cast
 
 import msgspec
@@ -92,6 +92,25 @@ class RemoteState:
 
     async def unfinished(self, target: str) -> UnfinishedWork:
         return msgspec.convert(await self._main.ask(Call("unfinished", target)), UnfinishedWork)
+
+
+class RemoteWaiting:
+    """The ``Waiting`` of a worker."""
+
+    def __init__(self, main: Caller) -> None:
+        self._main = main
+
+    async def release(self, target: str) -> None:
+        await self._main.ask(Call("release_target", target))
+
+    async def claim(self, target: str) -> str:
+        return str(await self._main.ask(Call("claim_target", target)) or "")
+
+    async def objection(self, target: str) -> str:
+        return str(await self._main.ask(Call("objection", target)) or "")
+
+    async def claim_unchanged(self, targets: Collection[str]) -> set[str]:
+        raise AssertionError("a rollout is driven by the main process")
 
 
 class RemoteOperator:

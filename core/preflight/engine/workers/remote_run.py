@@ -126,7 +126,7 @@ class RemoteTargetRun(TargetRun):
     async def _invoke(
         self, call: Call, slot: Slot, barriers: BarrierGroup, gate: Gate | None
     ) -> object:
-        state = self._context.state
+        state, waiting = self._context.state, self._context.waiting
         match call.method:
             case "admit" if gate:
                 return await gate.admit(self.name, call.stage)
@@ -138,6 +138,12 @@ class RemoteTargetRun(TargetRun):
                 return await gate.may_await_change(self.name)
             case "ask" if gate and call.change:
                 return await gate.ask(self.name, call.change, call.sources)
+            case "release_target" if waiting:
+                return await waiting.release(self.name)
+            case "claim_target" if waiting:
+                return await waiting.claim(self.name)
+            case "objection" if waiting:
+                return await waiting.objection(self.name)
             case "acquire":
                 return await slot.reacquire()
             case "wait":

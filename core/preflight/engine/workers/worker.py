@@ -19,6 +19,8 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from queue import SimpleQueue
 
+from msgspec.structs import replace
+
 from preflight import debug_log
 from preflight.control import RunControl
 from preflight.engine.workers.messages import (
@@ -48,6 +50,7 @@ from preflight.engine.workers.proxies import (
     RemoteOperator,
     RemoteScheduler,
     RemoteState,
+    RemoteWaiting,
 )
 from preflight.engine.workers.stdio import Input, Output, exit_now
 from preflight.errors import ConfigError
@@ -88,7 +91,8 @@ class Worker:
         context = setup.config.create_context(bus, self._control, self._trace, self._hide, state)
         context.sudo.operator = self._operator = RemoteOperator(send)
         self._notices = context.shown_notices
-        self._context = context
+        waiting = RemoteWaiting(self._main) if context.wait_for_targets_s else None
+        self._context = replace(context, waiting=waiting)
         self._plans = PlanReader(self._read_inventory)
         self._runs: dict[str, TargetRun] = {}
 

@@ -14,6 +14,7 @@ refer to by number. The terms of this file:
   is *awaited* if a halt is open there, and *absent* if it is offline, refused or not selected.
 - A *head start* lets targets begin while others are still being checked (``head_start.py``).
 - A member is *in doubt* while the rollout asks the operator whether to go on.
+- A member that has ended is *released* to other runs while the rollout only waits for offline ones.
 
 The class has four parts: the main loop, the ``Gate`` methods that targets call, the reactions to
 whatever happens meanwhile, and the events.
@@ -105,6 +106,7 @@ class Rollout:
         self._has_slot_for_each = len(runs) <= concurrency
         self._barriers = barriers
         self._emit, self._control = context.emit, context.control
+        self._waiting = context.waiting
         self._members = Members(plan)
         versions, needs_proof = Versions(), not is_all_at_once(plan)
         self._proof = Proof(self._members, versions, is_required=needs_proof)
@@ -166,12 +168,21 @@ class Rollout:
 
         # Form each wave from the queued members that may change now. If there is none, halt.
         former = WaveFormer(self._plan, members.count(*WAITING))
-        while await self._until(self._can_choose):
+        are_released_checked = False  # for the next wave
+        while await self._until(lambda: self._can_choose() or bool(self._to_release())):
             if unchanged := self._awaited_but_up_to_date():
                 await self._soak_without_turn(unchanged)
                 continue
+            if self._to_release():
+                await self._release_ended()
+                are_released_checked = False
+                continue
             if not (queue := self._queue()):
                 break
+            if not are_released_checked and any(member.is_released for member in members):
+                await self._check_released()
+                are_released_checked = True
+                continue
             needs = {member: member.first_check.needs for member in queue}
             held, awaited = self._held.among(needs), self._still_awaited()
             ready = free_to_change(queue, held)
@@ -179,6 +190,7 @@ class Rollout:
                 ready = [m for m in ready if m.is_awaited or (m.is_resumed and m.is_unhealthy)]
             if ready:
                 await self._run_wave(former.next_wave(ready))
+                are_released_checked = False
             elif any(m.is_awaited for m in members.having(State.OFFLINE, State.CHECKING)):
                 await self._updated.wait()  # under --wait-for-targets
             elif absent := awaited.difference(member.name for member in queue):
@@ -188,7 +200,41 @@ class Rollout:
 
         # Check the changed targets once more, unless a soak has just done so.
         if not self._is_over and not self._is_health_current:
-            await self._watcher.check_all(members.having(*WATCHED))
+            await self._watcher.check_all(members.watched())
+
+    def _to_release(self) -> list[Member]:
+        """Return the members that have ended and are still held, if all others are offline."""
+        members, count = self._members, self._members.count
+        is_busy = count(*WAITING, *IN_ROUND, *ON_TRIAL) > count(State.OFFLINE)
+        if self._waiting is None or is_busy or not count(State.OFFLINE):
+            return []
+        return [member for member in members if member.status and not member.is_released]
+
+    async def _release_ended(self) -> None:
+        """Release the members after the check that they would get at the rollout's end."""
+        if not self._is_health_current:
+            self._is_health_current = True
+            await self._watcher.check_all(self._members.watched())
+        if not self._is_over:
+            await self._release(self._to_release())
+
+    async def _release(self, members: Sequence[Member]) -> None:
+        assert self._waiting is not None
+        for member in members:
+            member.is_released = True
+            await self._waiting.release(member.name)
+
+    async def _check_released(self) -> None:
+        """Before a late wave, check the released members that are as this rollout left them."""
+        assert self._waiting is not None
+        passed = self._members.having(State.PASSED)
+        if not (names := [each.name for each in passed if each.is_released and each.health]):
+            return
+        unchanged = [self._members[name] for name in await self._waiting.claim_unchanged(names)]
+        for member in unchanged:
+            member.is_released = False
+        await self._watcher.check_all(unchanged)
+        await self._release([member for member in unchanged if member.state is State.PASSED])
 
     def _ready(self) -> list[Member]:
         """Return the members that may get a head start now."""
@@ -366,7 +412,7 @@ class Rollout:
     async def _end_soak(self) -> None:
         """Check all changed targets, which also ends the soak in their notes."""
         while await self._until(lambda: not self._is_blocked()):
-            await self._watcher.check_all(self._members.having(*WATCHED), ends_soak=True)
+            await self._watcher.check_all(self._members.watched(), ends_soak=True)
             if not self._is_blocked():
                 self._is_health_current = True
                 return
@@ -514,6 +560,8 @@ class Rollout:
 
     def _checked(self, member: Member, health: HealthChecked | None) -> None:
         """Judge a member's new health. ``health`` is ``None`` without checks or after a cancel."""
+        if member.is_released:  # since this check began
+            return
         request = self._control.request_for(member.name)
         if health is not None and health.changed_by:
             reason = (

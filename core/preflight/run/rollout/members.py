@@ -52,6 +52,7 @@ class Member(msgspec.Struct, eq=False):
     health_before: HealthChecked | None = None  # in its first check
     may_await_change: bool = False  # its faults in that check do not show that it was broken
     is_changed: bool = False
+    is_released: bool = False  # other runs may change it, so its health is not watched
     status: str = ""  # once its run has ended
     reason: str = ""  # for its state; it reads on from the name
 
@@ -88,6 +89,10 @@ class Members:
 
     def having(self, *states: State) -> list[Member]:
         return [member for state in states for member in self._by_state[state].values()]
+
+    def watched(self) -> list[Member]:
+        """Return the changed members whose health still tells about this rollout."""
+        return [member for member in self.having(*WATCHED) if not member.is_released]
 
     def count(self, *states: State) -> int:
         return sum(len(self._by_state[state]) for state in states)

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Protocol
 
 from preflight.events import Counts, HealthChecked, HealthPhase
-from preflight.run.rollout.members import ON_TRIAL, WATCHED, Member, Members
+from preflight.run.rollout.members import ON_TRIAL, Member, Members
 
 WATCH_INTERVAL_S = 60.0
 
@@ -46,7 +46,7 @@ class Watcher:
     async def watch(self, members: Members) -> None:
         while True:
             await asyncio.sleep(WATCH_INTERVAL_S)
-            self.start_checks(members.having(*WATCHED))
+            self.start_checks(members.watched())
 
     def start_checks(self, members: Iterable[Member]) -> None:
         """Check the targets that are not being checked, so that a slow one delays no other."""
@@ -60,7 +60,7 @@ class Watcher:
 
     async def _check(self, member: Member, ends_soak: bool = False) -> None:
         async with self._locks[member], self._slots:
-            if self.is_stopped:
+            if self.is_stopped or member.is_released:
                 return
             run, is_soaking = self._runs[member.name], member.state in ON_TRIAL
             health = await run.check_health(retries_connection=is_soaking, ends_soak=ends_soak)

@@ -1,0 +1,107 @@
+"""A run with ``--wait-for-targets`` holds nothing that it waits for, and notices what it missed.
+
+A target is *late* if the run has had to wait for it. By then, hours may have passed. Before the run
+changes a late target, it asks whether what it delivers is still wanted.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Collection, Sequence
+
+from preflight.engine.concurrent_runs import Contention
+from preflight.engine.later_applies import LaterApplies, LaterApply
+from preflight.engine.preparation import Prepared
+from preflight.engine.read_files import ReadFiles
+from preflight.events import Diagnostic, Event
+from preflight.plan.planner import TargetPlan
+from preflight.project.tracked_edits import TrackedEdits
+from preflight.run.context import RunContext
+from preflight.system.threads import run_in_thread
+
+_SHORT_HASH = 7
+
+
+class WaitingRun:
+    """The ``Waiting`` of the main process. It must get the run's events, through :meth:`follow`."""
+
+    def __init__(
+        self,
+        prepared: Prepared,
+        plans: Sequence[TargetPlan],
+        context: RunContext,
+        contention: Contention,
+    ) -> None:
+        self._contention = contention
+        self._emit = context.emit
+        self._late: set[str] = set()
+        # Two runs that each took one target would wait for each other at their barriers.
+        self._keeps_targets = any(
+            task.barrier for plan in plans if not plan.in_waves for task in plan.tasks
+        )
+        self._later = LaterApplies(prepared, plans, context)
+        self._edits: TrackedEdits | None = None
+        changes = context.change_settings
+        self._own = changes.note if changes else None  # a one-off command has none
+        if changes and changes.project_folder and not context.dry_run:
+            is_sent = ReadFiles(prepared).are_sent
+            self._edits = TrackedEdits(prepared.project.folder, changes.checkout, is_sent)
+
+    async def begin(self) -> None:
+        """Remember the state of the source files."""
+        if self._edits is not None:
+            await run_in_thread(self._edits.remember)
+
+    def follow(self, event: Event) -> None:
+        self._later.follow(event)
+
+    async def release(self, target: str) -> None:
+        if not self._keeps_targets:
+            self._contention.release(target)
+
+    async def claim(self, target: str) -> str:
+        self._late.add(target)
+        return "" if self._keeps_targets else self._contention.claim_again(target)
+
+    async def objection(self, target: str) -> str:
+        if target not in self._late or self._own is None:
+            return ""
+        command = shlex.join(["preflight", "apply", self._own.playbook, "-t", target])
+        survey = await self._later.survey()
+        if later := survey.replacing(self._own, target):
+            return _replaced(later, command)
+        if self._edits is not None and (path := await run_in_thread(self._edits.first)):
+            return (
+                f"{path} was edited while this run waited, so the targets would get different "
+                f"versions: finish the edit, and run `{command}`"
+            )
+        if survey.asked and not survey.answered:
+            summary = (
+                f"going on with {target}, although another checkout may have applied "
+                f"{self._own.playbook} during the wait: none of the finished targets answers"
+            )
+            self._emit(Diagnostic(target=target, level="info", summary=summary))
+        return ""
+
+    async def claim_unchanged(self, targets: Collection[str]) -> set[str]:
+        # The claims come first, so that no run of this checkout can slip in after the survey.
+        claimed = {name for name in targets if not self._contention.claim_again(name)}
+        survey = await self._later.survey()
+        unchanged = (claimed & survey.answered) - {each.target for each in survey.changes}
+        for name in claimed - unchanged:
+            self._contention.release(name)
+        return unchanged
+
+
+def _replaced(later: LaterApply, command: str) -> str:
+    note = later.note
+    by = f" by {note.user}" if note.user else ""
+    source = "that run's checkout"
+    if note.commit and not note.has_edits:
+        source = f"a checkout that has commit {note.commit[:_SHORT_HASH]}"
+    variables = ", with any -e that it had" if note.may_have_extra_vars else ""
+    return (
+        f"run {note.run}{by} has applied {note.playbook} to {later.target} while this run waited, "
+        f"so this run is out of date: to apply what that run did, run `{command}` in "
+        f"{source}{variables}"
+    )
