@@ -383,6 +383,13 @@ class Engine:
 
     async def run(self) -> int:
         """Run all plans and return the exit code."""
+        if self._context.wait_for_targets_s:
+            from preflight.engine.waiting import WaitingRun
+
+            waiting = WaitingRun(self._prepared, self._plans, self._context, self._contention)
+            await waiting.begin()
+            self.bus.add_sink(waiting.follow)
+            self._context = replace(self._context, waiting=waiting)
         async with self._inspector:
             return await Runner(
                 self._plans,

@@ -39,7 +39,7 @@ from preflight.launchers.last_change import announce_change
 from preflight.notes.keeper import NoteKeeper
 from preflight.plan.ansible_facts import usable_facts, wanted_facts
 from preflight.plan.planner import TargetPlan
-from preflight.run.context import RunContext, TargetContext
+from preflight.run.context import RunContext, TargetContext, Waiting
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.requirements import RequirementChecker
 from preflight.run.review.health_review import health_difference, health_digest
@@ -123,7 +123,9 @@ class TargetRun:
                     if not is_open:
                         # A login counts even if its session dies, or a later attempt fails sooner.
                         with observe_logins(report.record_login):
-                            await connect_when_online(target, slot, deadline, run.emit, self._admit)
+                            await connect_when_online(
+                                target, slot, deadline, run.emit, self._admit, run.waiting
+                            )
                     # For a borrowed connection, or a transport without logins.
                     report.record_login()
                     self._note.open(target)
@@ -173,6 +175,9 @@ class TargetRun:
             return refusal
         if is_first and (refusal := await self._refusal_of_actions(context)):
             return refusal
+
+        if context.waiting and not (context.dry_run or (turn and is_first)):
+            await self._unless_cancelled(partial(self._object_if_outdated, context.waiting))
 
         # A reviewed apply first rehearses its tasks, and refuses the target if any differs.
         review = TargetReview(is_resumed=bool(plan.left_out_by_retry))
@@ -275,6 +280,16 @@ class TargetRun:
             reason, message = Reason.NOT_AS_REVIEWED, f"nothing was changed, because {difference}"
             return partial(self.report.finished, "refused", reason=reason, message=message)
         return None
+
+    async def _object_if_outdated(self, waiting: Waiting) -> None:
+        """Keep a target that came online late from getting what has since been replaced."""
+        if not (text := await waiting.objection(self.name)):
+            return
+        warning = Warn.RUN_OUTDATED.saying(text)
+        if self._context.run.warning_gate.policy.is_error(warning.name):
+            self.report.objection = self.report.objection or warning
+        else:
+            self.report.warn(warning)
 
     async def _refusal_of_actions(self, context: TargetContext) -> Ending | None:
         for warning in action_objections(self._plan, context):
