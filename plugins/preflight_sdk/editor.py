@@ -33,6 +33,7 @@ class FileEditor:
     def __init__(self, edit: Callable[..., str], *, version: str, path: str = "") -> None:
         self.name = edit.__name__
         self.version = version
+        self.__doc__ = edit.__doc__
         self._function: Callable[..., object] = edit
         self.params, self._arguments = _params_of(edit, path)
 

@@ -316,6 +316,8 @@ class Session:
             "version": self._dispatcher.version,
             "max_message_bytes": self._dispatcher.limit,
         }
+        if description := _description(self._dispatcher.module):
+            result["description"] = description
         has_own_batch = callable(getattr(self._dispatcher.module, "apply_batch", None))
         if has_own_batch and protocol.RECHECK in agreement.capabilities:
             result["applies_together"] = True
@@ -331,6 +333,16 @@ class Session:
 
     def _send_error(self, id_text: str, code: int, message: str) -> None:
         self._writer.post(error_frame(id_text, code, message))
+
+
+def _description(module: Module) -> str:
+    """Return the first line of the plugin's docstring, or else of its file's."""
+    for owner in (module, sys.modules.get("__main__")):
+        text = (owner.__doc__ or "").strip() if owner is not None else ""
+        # A dataclass without a docstring gets its signature as one.
+        if text and not text.startswith(f"{type(module).__name__}("):
+            return text.splitlines()[0]
+    return ""
 
 
 def _is_id(key: object) -> bool:

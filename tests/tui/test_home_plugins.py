@@ -134,3 +134,10 @@ async def test_playbooks_names_a_failed_start_once_it_is_known(tmp_path):
         await ui.press("2")
         await ui.sees("its last start failed", "missing_library")
         assert "list once" not in ui.text
+
+
+async def test_details_say_what_a_plugin_is_for(tmp_path):
+    assert preflight(tmp_path, "plugin", "new", "note").code == 0
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("3", "i")
+        await ui.sees("about      Manages one file")

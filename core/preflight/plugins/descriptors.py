@@ -71,6 +71,7 @@ class Descriptor(msgspec.Struct, frozen=True, kw_only=True):
 
     file: FileIdentity | None = None
     version: str = ""
+    description: str = ""
     protocol_version: int = 0
     capabilities: Capabilities = Capabilities()
     params_schema: dict[str, object] | None = None
@@ -111,6 +112,7 @@ class DescriptorCache:
                 plugin.path,
                 file=_identity(plugin.path),
                 version=handshake.version,
+                description=handshake.description,
                 protocol_version=handshake.protocol_version,
                 capabilities=handshake.capabilities,
                 params_schema=handshake.params_schema,

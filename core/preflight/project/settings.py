@@ -16,6 +16,9 @@ _PART = lazy_pattern(r"([0-9]+(?:\.[0-9]+)?)(ms|s|m|h|d)")
 DURATION_PATTERN = r"^(?=.*[1-9])([0-9]+(\.[0-9]+)?(ms|s|m|h|d))+$"
 _DURATION_DESCRIPTION = "a duration such as 90s, 5m or 1h30m"
 Duration = Annotated[str, Meta(pattern=DURATION_PATTERN, description=_DURATION_DESCRIPTION)]
+GitReference = Annotated[
+    str, Meta(pattern=r"@", description="a Git reference such as host/org/repo/folder@v1")
+]
 
 
 class Settings(msgspec.Struct, frozen=True, kw_only=True):

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterator, Sequence
 
 from preflight.errors import Problem
 from preflight.modules import BUILTINS
 from preflight.parsing.suggest import did_you_mean
-from preflight.project.playbook.model import Playbook
+from preflight.project.playbook.model import Playbook, TaskSpec
 
 ModuleKind = Callable[[str], str | None]
 """Returns ``builtin``, ``plugin`` or ``None`` for a module name."""
@@ -25,9 +26,22 @@ def unknown_modules(
     for task in playbook.tasks:
         if kinds[task.module] is None:
             others = [name for name, kind in kinds.items() if kind]
-            hint = explain_missing(task.module, did_you_mean(task.module, [*BUILTINS, *others]))
+            hint = _source_hint(playbook, task) or did_you_mean(task.module, [*BUILTINS, *others])
+            hint = explain_missing(task.module, hint)
             problems.append(task.problem(f"unknown module {task.module!r}{hint}"))
     return problems
+
+
+def _source_hint(playbook: Playbook, task: TaskSpec) -> str:
+    """Say what to add to ``preflight.yml``, if an action around the task names its plugin."""
+    for action in task.actions:
+        if source := playbook.action_plugins.get(action.ref, {}).get(task.module):
+            entry = json.dumps({task.module: source}, ensure_ascii=False)
+            return (
+                f": the action {action.ref} needs this plugin, which would run on the controller "
+                f"with your keys. If you trust its source, add to preflight.yml: plugins: {entry}"
+            )
+    return ""
 
 
 def unknown_tags(

@@ -132,6 +132,7 @@ def _to_json(inspection: Inspection) -> dict[str, object]:
         "status": "ready" if handshake else "failed",
         "pinned": bool(inspection.plugin.pin or inspection.plugin.ref),
         "version": handshake.version if handshake else "",
+        "description": handshake.description if handshake else "",
         "protocol_version": handshake.protocol_version if handshake else None,
         "capabilities": msgspec.to_builtins(handshake.capabilities) if handshake else None,
         "max_message_bytes": handshake.max_message_bytes if handshake else None,

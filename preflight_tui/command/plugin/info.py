@@ -50,6 +50,8 @@ def _print_details(inspection: Inspection) -> None:
     ]
     if handshake is not None:
         capabilities = handshake.capabilities
+        if handshake.description:
+            lines.insert(1, ("description", handshake.description))
         lines += [
             ("version", handshake.version),
             ("protocol", str(handshake.protocol_version)),

@@ -48,10 +48,11 @@ def _print_list(discovery: Discovery, inspections: Sequence[Inspection]) -> None
                 str(result.handshake.protocol_version) if result.handshake else "-",
                 "pinned" if result.plugin.pin or result.plugin.ref else "-",
                 result.plugin.ref if result.plugin.is_unfetched else str(result.plugin.path),
+                result.handshake.description if result.handshake else "",
             ]
             for result in inspections
         ]
-        print_table(["name", "version", "status", "protocol", "pin", "path"], rows)
+        print_table(["name", "version", "status", "protocol", "pin", "path", "description"], rows)
     print_failures(inspections)
     for skipped in discovery.skipped:
         print_error(f"skipped {skipped.path}: {skipped.reason}")

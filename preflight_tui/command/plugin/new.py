@@ -21,15 +21,27 @@ def add_arguments(parser: ArgumentParser) -> None:
         default=Path("plugins"),
         help="output directory (default: plugins)",
     )
+    parser.add_argument(
+        "--language",
+        choices=("python", "node"),
+        default="python",
+        help="the plugin's language (default: python)",
+    )
     add_output_flags(parser)
 
 
 def run(args: Namespace) -> int:
-    """Create both files and print the next steps."""
-    scaffold = template.write(args.name, args.dir)
+    """Create the files and print the next steps."""
+    if args.language == "node":
+        plugin, test = template.write_node(args.name, args.dir), None
+        steps = template.next_steps_for_node(plugin)
+    else:
+        scaffold = template.write(args.name, args.dir)
+        plugin, test = scaffold.plugin, str(scaffold.test)
+        steps = template.next_steps(scaffold)
     if args.output == "json":
-        print_json({"plugin": str(scaffold.plugin), "test": str(scaffold.test)})
+        print_json({"plugin": str(plugin), "test": test})
         return 0
-    for line in template.next_steps(scaffold):
+    for line in steps:
         print_line(line)
     return 0

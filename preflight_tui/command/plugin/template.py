@@ -19,6 +19,7 @@ from preflight.errors import ConfigError
 from preflight.modules import BUILTINS
 from preflight.plugins.discovery import PREFIX, search_path
 from preflight.plugins.launch import sdk_shim_directory
+from preflight_tui.command.shared.docs.manual import manual_folder
 from preflight_tui.command.shared.new_file import create_file
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_-]{0,63}")
@@ -26,6 +27,7 @@ _DEFAULT_PYTHON = "python3"
 _TOO_OLD = 3
 _PROBE = f"import sys; sys.version_info < (3, 11) and sys.exit({_TOO_OLD}); import preflight_sdk"
 _PROBE_TIMEOUT_S = 20.0
+_NODE_EXAMPLE_NAME = "'browser_policy'"
 
 _PLUGIN = Template('''\
 #!$interpreter
@@ -147,17 +149,29 @@ class Scaffold(msgspec.Struct, frozen=True, kw_only=True):
     python: _Python
 
 
-def write(name: str, folder: Path) -> Scaffold:
-    """Create the plugin and its test, never overwriting a file. Raises :class:`ConfigError`."""
+def _plugin_path(name: str, folder: Path) -> Path:
+    """Return the path of a new plugin. Raises :class:`ConfigError` for an unusable name."""
     if not _NAME.fullmatch(name):
         raise ConfigError(f"{name!r} is not a valid plugin name: use letters, digits, _ and -")
     if name in BUILTINS:
         raise ConfigError(f"{name} is a built-in module: choose another name")
-    plugin = folder / f"{PREFIX}{name}"
+    return folder / f"{PREFIX}{name}"
+
+
+def write_node(name: str, folder: Path) -> Path:
+    """Create the manual's Node plugin under another name. Raises :class:`ConfigError`."""
+    plugin = _plugin_path(name, folder)
+    page = (manual_folder() / "plugins" / "protocol.md").read_text("utf-8")
+    example = page.partition("```js\n")[2].partition("```")[0]
+    _write_all({plugin: example.replace(_NODE_EXAMPLE_NAME, f"'{name}'")})
+    plugin.chmod(0o755)
+    return plugin
+
+
+def write(name: str, folder: Path) -> Scaffold:
+    """Create the plugin and its test, never overwriting a file. Raises :class:`ConfigError`."""
+    plugin = _plugin_path(name, folder)
     test = folder / f"test_{name.replace('-', '_')}.py"
-    for path in (plugin, test):
-        if path.exists():
-            raise ConfigError(f"{path} already exists")
     python = _find_python()
     class_name = "".join(part.capitalize() for part in re.split("[_-]", name))
     is_taken = iskeyword(class_name) or class_name in re.findall(r"\w+", _PLUGIN.template)
@@ -176,6 +190,9 @@ def write(name: str, folder: Path) -> Scaffold:
 
 def _write_all(texts: Mapping[Path, str]) -> None:
     """Create all the files, or none on failure. Raises :class:`ConfigError`."""
+    for path in texts:
+        if path.exists():
+            raise ConfigError(f"{path} already exists")
     created: list[Path] = []
     for path, text in texts.items():
         try:
@@ -202,13 +219,6 @@ def next_steps(scaffold: Scaffold) -> list[str]:
     prefix = "" if finds_sdk else f"PYTHONPATH={quote(sdk_shim_directory())} "
     params = '{"path": "/srv/file", "content": "new"}'
     plugin, test = quote(str(scaffold.plugin)), quote(str(scaffold.test))
-    folder = scaffold.plugin.parent.resolve()
-    on_search_path = folder in [directory.folder.resolve() for directory in search_path()]
-    flag = (
-        ""
-        if on_search_path
-        else f", and apply with --plugin-dir {quote(str(scaffold.plugin.parent))}"
-    )
     return [
         *lines,
         "next:",
@@ -216,9 +226,31 @@ def next_steps(scaffold: Scaffold) -> list[str]:
         f"     try it: preflight-tui plugin run {plugin} --params '{params}'",
         f"  2. with pytest installed: {prefix}{python} -m pytest {test}",
         f"  3. preflight-tui plugin verify {plugin} --params '{params}'",
-        f"  4. use it: module: {scaffold.plugin.name.removeprefix(PREFIX)}{flag}",
+        f"  4. use it: {_usage(scaffold.plugin)}",
         "  5. pin it: preflight-tui plugin lock",
     ]
+
+
+def next_steps_for_node(plugin: Path) -> list[str]:
+    """Return the instructions to print after creating a Node plugin."""
+    arguments = f"""{quote(str(plugin))} --params '{{"home": "https://example.org/"}}'"""
+    return [
+        f"wrote {plugin}",
+        "",
+        "next:",
+        "  1. implement check and apply; see preflight-tui help protocol",
+        f"     try it: preflight-tui plugin run {arguments}",
+        f"  2. preflight-tui plugin verify {arguments}",
+        f"  3. use it: {_usage(plugin)}",
+        "  4. pin it: preflight-tui plugin lock",
+    ]
+
+
+def _usage(plugin: Path) -> str:
+    task = f"module: {plugin.name.removeprefix(PREFIX)}"
+    if plugin.parent.resolve() in [directory.folder.resolve() for directory in search_path()]:
+        return task
+    return f"{task}, and apply with --plugin-dir {quote(str(plugin.parent))}"
 
 
 def _find_python() -> _Python:

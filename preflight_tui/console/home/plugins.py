@@ -170,7 +170,8 @@ class ProjectPluginsScreen(HomeScreen):
 
     def _handshake_lines(self, plugin: DiscoveredPlugin, known: Descriptor) -> list[Parts]:
         age = (f"  as of {self._age(known.ready_at)}", "muted")
-        lines = [
+        lines = [label("about", [(one_line(known.description), "")])] if known.description else []
+        lines += [
             label("version", [(plain(known.version), ""), age]),
             label("protocol", [(str(known.protocol_version), "")]),
             *capability_lines(known.capabilities),

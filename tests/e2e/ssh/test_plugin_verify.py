@@ -65,3 +65,21 @@ def test_become_is_refused_for_a_plugin_that_does_not_declare_it(tmp_path):
     write(tmp_path)
     outcome = preflight(tmp_path, "plugin", "verify", "probe", "--become")
     assert (outcome.code, "supports_become = True" in outcome.err) == (2, True), outcome
+
+
+@pytest.mark.tier("full")
+@pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason())
+def test_become_user_is_told_to_the_plugin_and_runs_its_commands(servers, tmp_path):
+    config = inventory(servers.isolated(), ["a"])
+    config["inventory"]["hosts"][0].update(username="asks", vars={"become_password": PASSWORD})
+    write_project(tmp_path, config)
+    write(tmp_path, declarations="supports_become = True")
+    script = "'test $(id -un) = plain -a plain = ' + ctx.become"
+    params = {
+        "check": "CheckResult(True)",
+        "apply": f"handle.run_command({script}, check=True) and ApplyResult()",
+    }
+    verify = "plugin", "verify", "probe", "--params", json.dumps(params), "--output", "json"
+    outcome = preflight(tmp_path, *verify, "-t", "a", "--become-user", "plain")
+    statuses = {each["id"]: each["status"] for each in json.loads(outcome.out)["requirements"]}
+    assert (statuses["V2-IM-01"], statuses["V2-EX-01"]) == ("passed", "passed"), outcome.out

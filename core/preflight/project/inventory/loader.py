@@ -28,7 +28,7 @@ from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.selection import Selection, is_pattern, matches_any
-from preflight.project.settings import ProjectSettings, SecretsConfig
+from preflight.project.settings import GitReference, ProjectSettings, SecretsConfig
 from preflight.project.untemplated import literal_templates
 from preflight.project.variables import merge_into, parse_override, value_at
 from preflight.project.warning_names import unknown_warning
@@ -88,9 +88,6 @@ _FactName = Annotated[
     str,
     Meta(pattern=r"^[a-z_][a-z0-9_]*$", description="a name of lowercase letters, digits and _"),
 ]
-_GitReference = Annotated[
-    str, Meta(pattern=r"@", description="a Git reference such as host/org/repo/folder@v1")
-]
 
 
 class RawProject(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -101,7 +98,7 @@ class RawProject(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     vars: dict[str, object] | None = None
     facts: dict[_FactName, str | dict[Literal["linux", "darwin", "windows"], str]] = {}
     secrets: SecretsConfig | None = None
-    plugins: dict[str, _GitReference] | None = None
+    plugins: dict[str, GitReference] | None = None
     settings: ProjectSettings = ProjectSettings()
     warnings: dict[str, Level] | None = None
     watch: WatchConfig | None = None

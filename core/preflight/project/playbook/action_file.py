@@ -19,3 +19,4 @@ class ActionFile(msgspec.Struct, frozen=True, kw_only=True):
     become: object = None
     role: Role | None = None
     in_roles: bool = False
+    plugins: Mapping[str, str] = {}  # the Git reference of each, which is shown and never fetched

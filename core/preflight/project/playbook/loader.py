@@ -167,6 +167,7 @@ class _Loader:
             role_sources=self._role_files.sources,
             default_sources=self._role_files.default_sources,
             role_warnings=self._role_files.warnings,
+            action_plugins={ref: file.plugins for ref, file in self._actions.items()},
             has_become=has_become,
             declines_become=any(each is False for each in self._become),
         )
@@ -348,7 +349,8 @@ class _Loader:
         become = reader.become(
             ("defaults", "become"), as_dict(document.get("defaults")).get("become")
         )
-        inputs = {} if errors else as_type(document, RawAction).inputs
+        declared = RawAction(tasks=[]) if errors else as_type(document, RawAction)
+        inputs = declared.inputs
         for name in inputs.keys() & rules_of(self._action_stack[-1]).list_inputs:
             if inputs[name].type is None:  # an older bundle's copy takes only a string
                 inputs[name] = TextOrList(**msgspec.structs.asdict(inputs[name]))
@@ -368,6 +370,7 @@ class _Loader:
             become=become,
             role=role,
             in_roles=in_roles,
+            plugins=declared.plugins,
         )
 
     def _own_task_hint(self, name: str) -> str:

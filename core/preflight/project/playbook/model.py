@@ -501,6 +501,7 @@ class Playbook(msgspec.Struct, frozen=True, kw_only=True):
     role_sources: list[Source] = []
     default_sources: list[Source] = []  # the role_sources that hold defaults
     role_warnings: list[NamedWarning] = []
+    action_plugins: dict[str, Mapping[str, str]] = {}  # the ``plugins`` of each action, by its ref
     has_become: bool | None = None
     declines_become: bool = False  # one of its files says ``become: false``
 

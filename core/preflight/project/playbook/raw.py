@@ -14,7 +14,7 @@ from msgspec import Meta
 
 from preflight.parsing.nested import as_list
 from preflight.project.rollout import RolloutOptions
-from preflight.project.settings import Duration
+from preflight.project.settings import Duration, GitReference
 from preflight.templating.inputs import Input
 
 _Condition = Annotated[str, Meta(description="a condition")]
@@ -74,6 +74,7 @@ class RawAction(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields
     author: str = ""
     defaults: _Defaults = _Defaults()
     inputs: dict[str, Input] = {}
+    plugins: dict[str, GitReference] = {}
 
 
 class RawTask(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
