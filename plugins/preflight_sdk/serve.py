@@ -338,9 +338,10 @@ class Session:
 def _description(module: Module) -> str:
     """Return the first line of the plugin's docstring, or else of its file's."""
     for owner in (module, sys.modules.get("__main__")):
-        text = (owner.__doc__ or "").strip() if owner is not None else ""
-        # A dataclass without a docstring gets its signature as one.
-        if text and not text.startswith(f"{type(module).__name__}("):
+        kind, text = type(owner), (owner.__doc__ or "").strip()
+        # A SimpleNamespace has Python's docstring, and a dataclass without one gets its signature.
+        is_standard = kind.__module__ in ("builtins", "types") and owner.__doc__ == kind.__doc__
+        if text and not is_standard and not text.startswith(f"{kind.__name__}("):
             return text.splitlines()[0]
     return ""
 

@@ -887,6 +887,7 @@ class PluginReady(Event, frozen=True, kw_only=True, tag="plugin_ready"):
     max_message_bytes: int
     pid: int = 0
     elapsed_ms: float = 0
+    description: str = ""
 
 
 class PluginCommand(Event, frozen=True, kw_only=True, tag="plugin_command"):

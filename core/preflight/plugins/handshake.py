@@ -83,6 +83,7 @@ async def perform_handshake(
             target=connection.target,
             plugin=connection.plugin.name,
             version=handshake.version,
+            description=handshake.description,
             protocol_version=handshake.protocol_version,
             capabilities=handshake.capabilities,
             max_message_bytes=handshake.max_message_bytes,

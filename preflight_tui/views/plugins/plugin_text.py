@@ -169,6 +169,8 @@ def _fact_lines(plugins: Plugins, name: str) -> list[Parts]:
     instances, started = plugins.of(name), plugins.handshakes(name)
     paths = dict.fromkeys(instance.path for instance in instances if instance.path)
     lines = [label("file", [(from_here(path), "")]) for path in paths]
+    if started and started[0].description:
+        lines.insert(0, label("about", [(started[0].description, "")]))
     if started and instances[0].headline:  # in the list, the failure has taken the version's place
         lines.append(label("version", [(started[0].version or "-", "")]))
     if times := [instance.ready_ms / 1000 for instance in started if instance.ready_ms]:

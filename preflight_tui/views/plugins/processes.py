@@ -77,6 +77,7 @@ class Instance(msgspec.Struct):
     pid: int = 0
     path: str = ""
     version: str = ""
+    description: str = ""
     protocol_version: int = 0
     capabilities: Capabilities = Capabilities()
     ready_ms: float = 0.0
@@ -265,6 +266,7 @@ class Plugins:
         """Record a completed handshake."""
         instance = self.get(event.plugin, event.target)
         instance.state, instance.version = "ready", plain(event.version)
+        instance.description = plain(event.description)
         instance.protocol_version = event.protocol_version
         instance.capabilities = _sanitized(event.capabilities)
         instance.ready_ms = event.elapsed_ms

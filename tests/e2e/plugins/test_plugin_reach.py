@@ -6,8 +6,13 @@ import json
 import shutil
 from pathlib import Path
 
+import msgspec
 import pytest
 
+from preflight.events import PluginReady
+from preflight_tui.views.plugins.plugin_text import detail_lines
+from preflight_tui.views.plugins.processes import Plugins
+from preflight_tui.views.text.parts import text_of
 from tests.support.command import preflight
 from tests.support.git_server import git_server
 
@@ -49,7 +54,7 @@ def write_plugin(
 def test_description_comes_from_a_docstring_or_the_schema(tmp_path: Path) -> None:
     write_plugin(tmp_path, "own", r'"Dims \x1b[2J lamps.\n\nMore."', '"Not this."')
     write_plugin(tmp_path, "in_file", file_doc='"From the file."')
-    write_plugin(tmp_path, "schema", 'params = {"type": "object", "description": "From it."}')
+    write_plugin(tmp_path, "schema", 'params_schema = {"description": "From it."}')
     write_plugin(tmp_path, "editor", '"Edits a file."', text=EDITOR)
     write_plugin(tmp_path, "silent")
     listed = json.loads(preflight(tmp_path, "plugin", "list", "--output", "json").out)
@@ -102,3 +107,12 @@ def test_node_template_starts_under_its_name_and_overwrites_nothing(tmp_path: Pa
 def test_empty_become_user_is_refused(command: str, tmp_path: Path) -> None:
     refused = preflight(tmp_path, "plugin", command, "any", "--become-user", "")
     assert (refused.code, "--become-user is empty" in refused.err) == (2, True)
+
+
+def test_pane_of_a_run_shows_the_description(tmp_path: Path) -> None:
+    write_plugin(tmp_path, "lamp", '"Dims lamps."')
+    events = preflight(tmp_path, "plugin", "run", "lamp", "--output", "json").out.splitlines()
+    (line,) = [line for line in events if '"type":"plugin_ready"' in line]
+    plugins = Plugins()
+    plugins.ready(msgspec.json.decode(line, type=PluginReady))
+    assert "Dims lamps." in text_of(detail_lines(plugins, "lamp", zone=None)[2])
