@@ -386,7 +386,7 @@ class TaskRun:
         return PipelineHooks(
             on_source=self._inputs.source_watch.record,
             before_change=self._journal.note_on_target,
-            after_upload=partial(self._journal.note_on_target, is_late=True),
+            after_upload=self._journal.note_on_target,
             on_changed=self.report.record_change,
             on_still_pending=self.report.record_still_pending,
             seconds_left=self._seconds_left,
