@@ -79,7 +79,7 @@ def has_secret(data: bytes, ctx: TaskContext) -> bool:
         if (value if isinstance(value, bytes) else value.encode(errors="replace")) in data:
             return True
     text = data.replace(b"\0", b"").decode(errors="replace")  # it may be UTF-16
-    return ctx.mask(text) != text
+    return ctx.holds_secret(text)
 
 
 def contains_secret(text: str, secret: str | bytes | None) -> bool:

@@ -53,6 +53,7 @@ from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.secrets.hosts import resolve_credentials
 from preflight.sources.sync_memory import SyncMemory
 from preflight.system.locks import file_lock
+from preflight.validation.plugin_marks import MarkedValues
 from preflight.warnings import Warn
 from preflight_tui.command.shared.flags import (
     add_output_flags,
@@ -326,6 +327,9 @@ def _refuse_bad_plugin_params(
         if not handshakes:
             continue
         refuse_violations(prepared, [plan], certain_tasks([plan], names), handshakes)
+        for warning in MarkedValues(prepared.playbook, [plan], handshakes).plaintext_passwords():
+            if not warning.is_waived:
+                config.warn(warning)
         renderer = OfflineRenderer(plan.vars)
         enabled = [task for task in tasks if not renderer.is_disabled(task)]
         for problem in schema_violations(prepared, [plan], enabled, handshakes):

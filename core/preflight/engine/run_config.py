@@ -137,6 +137,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             hide=hide,
             run=RunEnvironment(
                 has_secrets=self.vault.has_secrets,
+                mask_secrets=bus.mask_secrets,
                 warning_gate=bus.warnings,
                 gallery=self.gallery,
                 stdin=self.stdin,
@@ -181,6 +182,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             trace=trace,
             prestarter=prestarter,
             hide=scope.add_secret,
+            hide_param=bus.hide_param,
         )
         return ModuleSet(self.discovery, pool, self.reboot_journal)
 
@@ -200,12 +202,17 @@ def plugin_digests(prepared: Prepared) -> dict[str, str]:
 
 
 def guard_paths(prepared: Prepared) -> dict[str, GuardPath]:
-    """Return the guard paths of a playbook's tasks as they are written, by key."""
+    """Return the guard paths of a playbook's tasks as they are written, by key.
+
+    A plugin's task without one gets an empty one, so that its interruptions are remembered too.
+    """
     inputs_of = cache(partial(module_inputs, discovery=prepared.discovery, configs={}))
     guards: dict[str, GuardPath] = {}
     for task in prepared.playbook.tasks:
         if (guard := inputs_of(task.module).effects(task.params).guard_path) is not None:
             guards[task.key] = guard
+        elif inputs_of(task.module).executable is not None:
+            guards[task.key] = GuardPath(None, None, None)
     return guards
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from typing import TYPE_CHECKING
 
 from preflight.advice import Advice
 from preflight.engine.first_schemas import cached_path_warnings
@@ -30,6 +31,9 @@ from preflight.validation.tasks import (
 from preflight.validation.template_files import template_problems
 from preflight.validation.variables import items_in_names, undefined_vars
 from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.validation.plugin_marks import MarkedValues
 
 
 class PluginStartNeededError(Exception):
@@ -174,7 +178,28 @@ def _plaintext_passwords(prepared: Prepared) -> Iterator[NamedWarning]:
         plans=prepared.plans,
         inventory=prepared.project.sources,
     )
-    return _in_sources(find, prepared)
+    yield from _in_sources(find, prepared)
+    if marked := marked_values(prepared):
+        yield from marked.plaintext_passwords()
+
+
+def _deprecated_params(prepared: Prepared) -> Iterator[NamedWarning]:
+    if marked := marked_values(prepared):
+        yield from marked.deprecations()
+
+
+def marked_values(prepared: Prepared) -> MarkedValues | None:
+    """Return what the cached schemas mark in the playbook, or None if no schema is cached."""
+    cache = DescriptorCache()
+    plugins = map(
+        prepared.discovery.get, dict.fromkeys(it.module for it in prepared.playbook.tasks)
+    )
+    cached = {it.name: found for it in plugins if it and (found := cache.get(it))}
+    if not cached:
+        return None
+    from preflight.validation.plugin_marks import MarkedValues  # most runs have no plugin
+
+    return MarkedValues(prepared.playbook, prepared.plans, cached)
 
 
 def _unreadable_key(prepared: Prepared) -> list[NamedWarning]:
@@ -234,6 +259,7 @@ _VALIDATE_ONLY: dict[Warn, Callable[[Prepared], Iterable[NamedWarning]]] = {
     Warn.SECRET_UNREADABLE: _unreadable_key,
     Warn.WRONG_RECIPIENTS: _wrong_recipients,
     Warn.PLAINTEXT_PASSWORD: _plaintext_passwords,
+    Warn.PLUGIN_PARAM_DEPRECATED: _deprecated_params,
     Warn.INVALID_PARAM: _invalid_params,
     Warn.MISSING_SOURCE: _missing_sources,
     Warn.PARAMS_NOT_VALIDATED: _unvalidated_plugins,

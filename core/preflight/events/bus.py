@@ -55,6 +55,7 @@ class Bus:
         self.warnings = WarningGate()
         self._secrets = Secrets()
         self._streams = StreamMasker(self._secrets)
+        self._without_params = self._secrets  # a set of its own once a param is hidden
 
     def add_sink(self, sink: Sink) -> None:
         """Deliver all future events to ``sink``."""
@@ -68,7 +69,19 @@ class Bus:
     def hide(self, secret: str) -> None:
         """Mask ``secret``, including its encoded and quoted forms, in all future events."""
         self._secrets.add(secret)
+        self._without_params.add(secret)
         PROCESS_SECRETS.hide(secret)
+
+    def hide_param(self, value: str) -> None:
+        """Mask the plain value of a plugin's param, without making it a secret for any guard."""
+        if self._without_params is self._secrets:
+            self._without_params = self._secrets.copy()
+        self._secrets.add(value)
+        PROCESS_SECRETS.hide(value)
+
+    def mask_secrets(self, text: str) -> str:
+        """Mask secrets in ``text``, but not the values from :meth:`hide_param`."""
+        return self._without_params.mask(text)
 
     def mask(self, text: str, stream: Hashable = None) -> str:
         """Mask secrets in ``text``, including one that began earlier in the same ``stream``."""

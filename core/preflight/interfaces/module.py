@@ -8,6 +8,7 @@ from collections.abc import (
     Callable,
     Collection,
     Generator,
+    Iterable,
     Mapping,
     Sequence,
 )
@@ -195,6 +196,8 @@ class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     machine: str = ""  # equal for all targets on one machine
     is_first_check: bool = False  # a rollout's dry run, which is all that an unchanged target gets
     has_secrets: bool = False
+    # For guards and fingerprints: the run's mask without plugins' masked params, if that differs.
+    mask_secrets: Callable[[str], str] | None = None
     planned_effects: Callable[[], Sequence[Effects]] = tuple  # of all tasks; it renders them
     neighbours: Neighbours = msgspec.field(default_factory=Neighbours)
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
@@ -330,6 +333,10 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     def report_progress(self, message: str) -> None:
         """Add a line about progress, such as a wait, to the task's error output."""
         self.output("err", message)
+
+    def holds_secret(self, text: str) -> bool:
+        """Return whether ``text`` has a secret. The plain value of a masked param is none."""
+        return (self.run.mask_secrets or self.mask)(text) != text
 
     def hide_replaced_secrets(self, changes: list[Change]) -> list[Change]:
         """Hide each value that a secret replaces: it may be the secret before a rotation."""
@@ -638,6 +645,8 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
 
 
 OnItemResult = Callable[[ItemResult], None]
+ItemWindows = Callable[[Iterable[int]], Iterable[Sequence[Item]]]
+"""Renders the items with some indexes, in groups of bounded size."""
 
 
 async def check_item(item: Item, module: Module, ctx: TaskContext) -> ItemResult:
@@ -697,4 +706,19 @@ class ItemsModule(Protocol):
         options: LoopOptions,
     ) -> None:
         """End as if the items had run in order. Those in ``due`` need a change right now."""
+        ...
+
+    async def verify_items(
+        self, windows_of: ItemWindows, ctx: TaskContext, options: LoopOptions
+    ) -> None:
+        """Raise if the items that were applied have had no effect at all."""
+        ...
+
+
+@runtime_checkable
+class SchemaModule(Protocol):
+    """A module whose schema may mark params as secret or as deprecated."""
+
+    async def read_params(self, items: Iterable[Args], ctx: TaskContext) -> bool:
+        """Mask and warn, before a task's params are recorded. Return whether they may be."""
         ...

@@ -167,7 +167,7 @@ class FileRules:
         Any other secret only warns, since the content may have the same word by chance.
         """
         text = _as_text(data)
-        if ctx.mask(text) == text:
+        if not ctx.holds_secret(text):
             return
         if has_secret(data, ctx):
             if await would_expose_secret(path, data, ctx):
@@ -237,7 +237,7 @@ class FileRules:
         """Return whether a dry run can tell that writing ``text`` will expose a secret."""
         # A plugin without the param "mode" may choose a mode in its apply.
         is_mode_known = is_windows(ctx) or "mode" in (self._params or ())
-        return ctx.dry_run and is_mode_known and ctx.mask(text) != text
+        return ctx.dry_run and is_mode_known and ctx.holds_secret(text)
 
     def _with_known_facts(self, change: Change) -> Change:
         """Prefer what the host has seen to what the text of a change suggests."""

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+import asyncio
+from collections.abc import Collection, Iterable, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import TypeVar
 
@@ -19,6 +21,7 @@ from preflight.interfaces.module import (
     CheckResult,
     Item,
     ItemResult,
+    ItemWindows,
     LoopOptions,
     OnItemResult,
     TaskContext,
@@ -34,6 +37,7 @@ from preflight.plugins.pool import PluginPool
 from preflight.plugins.protocol import BatchResponse, CheckResponse, Response
 from preflight.plugins.results import failure_of
 from preflight.plugins.rpc.messages import decode
+from preflight.plugins.second_check import SecondCheck, silenced
 from preflight.plugins.session import BatchUnsupportedError, Session
 from preflight.warnings import Warn
 
@@ -49,11 +53,14 @@ class PluginModule:
         self._plugin = plugin
         self._pool = pool
 
+    async def read_params(self, items: Iterable[Args], ctx: TaskContext) -> bool:
+        return await self._pool.read_params(self._plugin, items, ctx)
+
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         """Ask the plugin whether change is needed."""
         session, raw = await self._pool.call(self._plugin, "check", args, ctx)
         response = session.connection.ops.forwards.judged(self._decode(raw, CheckResponse, "check"))
-        needs_restart = session.connection.accept(response, ctx)
+        needs_restart = _accept(session, response, ctx)
         if response.error:
             raise FileRules.of(ctx).with_cause(failure_of(response), ctx.item_index)
         if response.needs_change is None:
@@ -64,15 +71,31 @@ class PluginModule:
             changes=[*map(read_change, response.changes)],
             needs_restart=needs_restart,
         )
+        SecondCheck.of(ctx).note_check(ctx.item_index, check.changes)
         return await FileRules.of(ctx).applied_to(check, ctx)
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
+        """Let the plugin make the change, and raise if that has no effect."""
+        result = await self.apply_unverified(args, ctx)
+        items = [Item(ctx.item_index, dict(args))]
+        try:
+            if SecondCheck.of(ctx).due_items(ctx) and await self._are_unchanged_singly(items, ctx):
+                SecondCheck.of(ctx).report(self._plugin.name, ctx)
+        except asyncio.CancelledError:
+            ctx.scope.result = result  # the change itself has finished
+            raise
+        return result
+
+    async def apply_unverified(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Let the plugin make the change."""
+        second_check = SecondCheck.of(ctx)
+        second_check.note_apply(ctx.item_index, has_failed=True)  # until it has succeeded
         session, raw = await self._pool.call(self._plugin, "apply", args, ctx)
         response = session.connection.ops.forwards.judged(self._decode(raw, Response, "apply"))
-        needs_restart = session.connection.accept(response, ctx)
+        needs_restart = _accept(session, response, ctx)
         if response.error:
             raise ModuleError(response.error)
+        second_check.note_apply(ctx.item_index)
         return ApplyResult(message=response.message, needs_restart=needs_restart)
 
     async def check_items(
@@ -89,6 +112,73 @@ class PluginModule:
         options: LoopOptions,
     ) -> None:
         await PluginLoop(self, ctx, report, options).apply(items, due)
+
+    async def verify_items(
+        self, windows_of: ItemWindows, ctx: TaskContext, options: LoopOptions
+    ) -> None:
+        """Check the applied items again, until one of them shows an effect."""
+        second_check = SecondCheck.of(ctx)
+        if due := second_check.due_items(ctx):
+            for window in windows_of(due):
+                items = [replace(item, after_failure=False) for item in window]
+                if not await self._are_unchanged(items, ctx, options):
+                    return
+            second_check.report(self._plugin.name, ctx)
+
+    async def _are_unchanged(
+        self, items: Sequence[Item], ctx: TaskContext, options: LoopOptions
+    ) -> bool:
+        """Return whether each item still lists the same changes. After an error, none does."""
+        quiet = silenced(ctx)
+        with suppress(PreflightError, BatchUnsupportedError):
+            session = await self._pool.session(self._plugin, quiet)
+            if not session.supports_batches:
+                return await self._are_unchanged_singly(items, ctx)
+            valid = self._valid_items(session, items, lambda _: None)
+            for batch in split_batches(
+                [_as_sent(item, self._plugin, session, quiet) for item in valid],
+                shared=options.shared,
+                concurrency=options.concurrency,
+                limit_bytes=session.connection.peer.machine.peer_limit,
+            ):
+                checks = await self._check_silently(session, batch, quiet)
+                if batch.pending or not all(map(SecondCheck.of(ctx).is_unchanged, checks)):
+                    return False
+            return len(valid) == len(items)
+        return False
+
+    async def _check_silently(
+        self, session: Session, batch: Batch, ctx: TaskContext
+    ) -> list[ItemResult]:
+        """Return the results of a ``check_batch``, without taking their data and warnings."""
+        checks: list[ItemResult] = []
+        on_results = partial(
+            batch.report_results,
+            method="check_batch",
+            report=checks.append,
+            warn=session.connection.warnings.warn,
+            accept=lambda result, _index: result.needs_restart is True,
+        )
+        raw = await session.request("check_batch", batch.params, ctx, on_results)
+        on_results(self._decode(raw, BatchResponse, "check_batch").results)
+        return checks
+
+    async def _are_unchanged_singly(self, items: Sequence[Item], ctx: TaskContext) -> bool:
+        with suppress(PreflightError):
+            for item in items:
+                quiet = silenced(ctx.for_item(item.index))
+                _, raw = await self._pool.call(self._plugin, "check", item.args, quiet)
+                response = self._decode(raw, CheckResponse, "check")
+                check = ItemResult(
+                    index=item.index,
+                    needs_change=bool(response.needs_change and not response.error),
+                    changes=[*map(read_change, response.changes)],
+                    needs_restart=response.needs_restart is True,
+                )
+                if not SecondCheck.of(ctx).is_unchanged(check):
+                    return False
+            return True
+        return False
 
     async def batching(self, ctx: TaskContext) -> Batching:
         """Return how the plugin takes the changes of a loop."""
@@ -122,7 +212,7 @@ class PluginModule:
             if method == "check":
                 report(await check_item(item, self, _context_of(item, ctx)))
             else:
-                await apply_item(item, self, _context_of(item, ctx), report)
+                await apply_item(item, _LoopItem(self), _context_of(item, ctx), report)
 
     async def _finish_interrupted_batch(
         self, items: Sequence[Item], cause: PluginError, ctx: TaskContext, report: OnItemResult
@@ -148,9 +238,10 @@ class PluginModule:
             if check.failure is not None:
                 report(check)
             elif check.needs_change:
-                await apply_item(item, self, item_ctx, report)
+                await apply_item(item, _LoopItem(self), item_ctx, report)
             else:
                 failure = cause if has_crashed and item is items[0] else None
+                SecondCheck.of(ctx).note_apply(item.index, has_failed=failure is not None)
                 report(ItemResult(index=item.index, failure=failure))
 
     async def recheck_and_apply(
@@ -226,6 +317,7 @@ class PluginModule:
         since a new check might hide what it has changed.
         """
         name = f"{method}_batch"
+        report = partial(_note_and_report, method, SecondCheck.of(ctx), report)
         try:
             session = await self._pool.session(self._plugin, ctx)
             warn = session.connection.warnings.warn
@@ -234,7 +326,7 @@ class PluginModule:
                 method=name,
                 report=report,
                 warn=warn,
-                accept=lambda result, index: session.connection.accept(result, ctx.for_item(index)),
+                accept=lambda result, index: _accept(session, result, ctx.for_item(index)),
             )
             if batch.recheck:
                 session.connection.activity.count(RECHECK)
@@ -272,6 +364,30 @@ class PluginModule:
         quoted = excerpt(bytes(raw), 100)
         message = f"plugin {self._plugin.name}: invalid {method} result {quoted}: {detail}"
         return PluginError(Reason.PLUGIN_PROTOCOL, message)
+
+
+class _LoopItem:
+    """The module for one item of a loop, whose second check waits until the loop has ended."""
+
+    def __init__(self, module: PluginModule) -> None:
+        self.check = module.check
+        self.apply = module.apply_unverified
+
+
+def _accept(session: Session, response: Response, ctx: TaskContext) -> bool | None:
+    SecondCheck.of(ctx).note_response(response)
+    return session.connection.accept(response, ctx)
+
+
+def _note_and_report(
+    method: str, second_check: SecondCheck, report: OnItemResult, result: ItemResult
+) -> None:
+    """Pass on a result of a batch. With ``recheck``, an apply's result carries its check."""
+    if method == "check" or result.check is not None:
+        second_check.note_check(result.index, (result.check or result).changes)
+    if method == "apply" and result.changed:
+        second_check.note_apply(result.index, has_failed=result.failure is not None)
+    report(result)
 
 
 def _context_of(item: Item, ctx: TaskContext) -> TaskContext:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter, defaultdict
-from collections.abc import Callable, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from types import TracebackType
@@ -12,12 +13,12 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from preflight.errors import PluginError, Reason
+from preflight.errors import PluginError, PreflightError, Reason
 from preflight.events import Event, PluginFailed, PluginWarning
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import Device, FolderTarget
 from preflight.plugins import timeouts
-from preflight.plugins.descriptors import DescriptorCache
+from preflight.plugins.descriptors import Descriptor, DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.trace import WireTrace
@@ -30,6 +31,7 @@ from preflight.warnings.policy import error_text
 if TYPE_CHECKING:  # imported on first use, since most runs have no plugins
     from preflight.plugins.protocol import Handshake
     from preflight.plugins.schema import Schema
+    from preflight.plugins.schema_marks import SchemaMarks
     from preflight.plugins.session import Session
 
 _MAX_CRASHES = 3  # per plugin and target, after which it is not restarted
@@ -51,6 +53,7 @@ class PluginPool:
         trace: WireTrace | None = None,
         prestarter: Prestarter | None = None,
         hide: Callable[[str], None] | None = None,
+        hide_param: Callable[[str], None] = lambda value: None,
     ) -> None:
         self._target = target
         self._emit = emit
@@ -61,6 +64,8 @@ class PluginPool:
         self._descriptors = descriptors
         self._trace = trace
         self._hide = hide
+        self._hide_param = hide_param
+        self._marks: dict[tuple[str, str], SchemaMarks] = {}
         self._prestarter = prestarter or Prestarter(settings)
         self._schemas: dict[tuple[str, str], Schema | None] = {}
         self._locks = defaultdict[str, asyncio.Lock](asyncio.Lock)
@@ -124,6 +129,53 @@ class PluginPool:
         """Count a crash towards the restart limit."""
         self._crashes[plugin.name] += 1
 
+    async def read_params(
+        self, plugin: DiscoveredPlugin, items: Iterable[Args], ctx: TaskContext
+    ) -> bool:
+        """Mask a task's secret params, and warn of deprecated ones.
+
+        Return False if the plugin's schemas are unknown, because it does not start.
+        """
+        from preflight.plugins.schema_marks import SchemaMarks
+
+        schemas = await self._schemas_of(plugin, ctx)
+        if schemas is None:
+            return False
+        warning = None
+        if marks := SchemaMarks(schemas.params_schema):
+            for args in items:
+                self._mask(marks, args)
+                warning = warning or marks.deprecation(plugin.name, args)
+        if marks := SchemaMarks(schemas.config_schema):
+            with suppress(PreflightError):  # the plugin's start reports it
+                self._mask(marks, config := self._config_of(plugin.name))
+                warning = warning or marks.deprecation(f"the config of {plugin.name}", config)
+        if warning:
+            ctx.warn(warning)
+        return True
+
+    async def _schemas_of(
+        self, plugin: DiscoveredPlugin, ctx: TaskContext
+    ) -> Handshake | Descriptor | None:
+        """Return a plugin's schemas. Start it only if they are neither at hand nor cached."""
+        if session := self._sessions.get(plugin.name):
+            return session.handshake
+        if self._descriptors is not None and (cached := self._descriptors.get(plugin)):
+            return cached
+        try:
+            async with self._locks[plugin.name]:
+                return (await self._session(plugin, ctx)).handshake
+        except asyncio.CancelledError:
+            ctx.scope.outcome = "nothing_running"
+            raise
+        except PreflightError:  # the task's check reports it
+            last = self._descriptors.last_known(plugin.path) if self._descriptors else None
+            return last if last and last.file else None
+
+    def _mask(self, marks: SchemaMarks, values: Args) -> None:
+        for value in marks.secrets(values):
+            self._hide_param(value)
+
     def validate(self, session: Session, args: Args) -> Args:
         """Return the args as the plugin's schema types them. Raises :class:`PluginError`."""
         handshake = session.handshake
@@ -140,8 +192,12 @@ class PluginPool:
         if raw is None:
             return args, []
         from preflight.plugins.schema import InvalidSchemaError, Schema
+        from preflight.plugins.schema_marks import SchemaMarks
 
         key = (plugin, kind)
+        if key not in self._marks:
+            self._marks[key] = SchemaMarks(raw)
+        self._mask(self._marks[key], args)  # the cached schema may have been out of date
         try:
             if key not in self._schemas:
                 self._schemas[key] = compiled = Schema(raw)
@@ -151,6 +207,7 @@ class PluginPool:
             if schema is None or not schema.violations(args):
                 return args, []
             fitted = schema.fit(args)
+            self._mask(self._marks[key], fitted)
             return fitted, schema.violations(fitted)
         except InvalidSchemaError as exc:
             self._schemas[key] = None

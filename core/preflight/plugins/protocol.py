@@ -51,6 +51,7 @@ class Response(msgspec.Struct, frozen=True, kw_only=True):
     warnings: object = None
     needs_restart: object = None
     error_depends_on: object = None
+    settles_later: object = None
 
 
 class CheckResponse(Response, frozen=True):

@@ -76,6 +76,11 @@ class _EditorParams:
             return schema
         given = as_dict(schema)
         notes = {key: given[key] for key in _NOTES if key in given}
+        if given.get("deprecated") is True:  # editors that read draft 7 know only the message
+            notes |= {
+                "deprecated": True,
+                "deprecationMessage": str(given.get("description") or "deprecated"),
+            }
         rule = {key: given[key] for key in ("type", *_LIMITS) if key in given}
         if "properties" in given:
             fields = as_dict(given["properties"]).items()

@@ -94,6 +94,7 @@ def _type_name(schema: _Schema, root: _Schema, depth: int = 0) -> str:
 
 def _constraint(schema: _Schema) -> str:
     constraints = [
+        "deprecated" if schema.get("deprecated") is True else "",
         _range_text(schema, "minimum", "maximum"),
         f"above {schema['exclusiveMinimum']}" if "exclusiveMinimum" in schema else "",
         f"below {schema['exclusiveMaximum']}" if "exclusiveMaximum" in schema else "",

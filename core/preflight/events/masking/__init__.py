@@ -80,6 +80,9 @@ class Secrets:
     def __bool__(self) -> bool:
         return bool(self._forms)
 
+    def copy(self) -> Secrets:
+        return Secrets(self._known)
+
     def add(self, secret: str) -> None:
         """Mask ``secret`` from now on, unless it is shorter than four characters."""
         if len(secret) < MIN_SECRET_CHARS or secret in self._known:

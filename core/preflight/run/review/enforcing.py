@@ -47,7 +47,7 @@ class EnforcingReview(TaskReview):
         self._expected = Fingerprint.parse(context.approval(key) or "")
         self._rehearsed = target.rehearsed.pop(key, None)
         self._is_old = is_old(context.approval(key))
-        hasher = Hasher(context.mask)
+        hasher = Hasher(context.run.mask_secrets or context.mask)
         binds = self._expected.format if self._expected else CURRENT
         self._findings = Findings(inputs, hasher, binds)
         self._gate = ChangeGate(target)

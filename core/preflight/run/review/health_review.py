@@ -25,7 +25,7 @@ async def health_digest(plan: TargetPlan, context: TargetContext) -> str:
     """Return the digest and the clues for a review, or "" if the target has no health checks."""
     if not plan.health_of_apply:
         return ""
-    hasher = Hasher(context.mask)
+    hasher = Hasher(context.run.mask_secrets or context.mask)
     digests, parts = await _hash_checks(plan, context, hasher)
     key = context.review_keys[0] if hasher.needs_key and context.review_keys else b""
     return f"{keyed_digest(key, digests)}:{clues_to(key, parts)}"
@@ -35,7 +35,8 @@ async def health_difference(plan: TargetPlan, context: TargetContext) -> str:
     """Return why the review does not allow the health checks to run, or "" if they may."""
     if context.review is None or context.review.health is None or not plan.health_of_apply:
         return ""
-    digests, parts = await _hash_checks(plan, context, Hasher(context.mask))
+    hasher = Hasher(context.run.mask_secrets or context.mask)
+    digests, parts = await _hash_checks(plan, context, hasher)
     reviewed, _, clues = context.review.health.get(plan.host.name, "").partition(":")
     keys = b"", *context.review_keys
     if any(keyed_digest(key, digests) == reviewed for key in keys):

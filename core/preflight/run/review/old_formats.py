@@ -85,7 +85,8 @@ class OldComparingReview(ComparingReview):
         return self._digest(params, [*map(PlainChange.of, changes)], message)
 
     def _digest(self, *values: object) -> str:
-        return bytes_digest(self._context.mask(canonical_json(values).decode()).encode())
+        mask = self._context.run.mask_secrets or self._context.mask
+        return bytes_digest(mask(canonical_json(values).decode()).encode())
 
 
 def is_old(approval: str | None) -> bool:

@@ -45,7 +45,7 @@ class RecordingReview(TaskReview):
         self._inputs = inputs
         self._pending = pending
         self._binds = binds  # what a fingerprint covers in the review's format
-        self._hasher = Hasher(context.mask)
+        self._hasher = Hasher(context.run.mask_secrets or context.mask)
         # What the check finds on the target as it is now.
         self._findings = Findings(inputs, self._hasher, binds)
         # What the check would find after the changes of the earlier tasks.

@@ -7,6 +7,9 @@ later runs do not trust it until the task has succeeded.
 A command also leaves a mark on the target, for other checkouts: see ``modules/unfinished.py``. The
 marks here cover every module, a target that cannot store one, and the state of earlier releases.
 
+A plugin's task has a mark even without a guard path. It lists the task's items instead, and the
+plugin receives it as ``interrupted``.
+
 In these cases, the marks here do not count although the command did not succeed:
 
 - the command never started, because its program or ``working_dir`` was missing;

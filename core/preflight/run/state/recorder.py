@@ -102,7 +102,9 @@ class StateRecorder:
     ) -> None:
         self._tasks = {task.key: task for task in tasks}
         self._handlers = Handlers(tasks, digests)
-        self.tracked_tasks = frozenset(guard_paths).union(self._handlers.by_cause)
+        # The mark of a plugin's task without a path is only a hint, so a change need not have it.
+        self._guarded = frozenset(key for key, it in guard_paths.items() if it.path is not None)
+        self.tracked_tasks = self._guarded.union(self._handlers.by_cause)
         path_digests = {key: digests.of_value(guard.path) for key, guard in guard_paths.items()}
         self._half_made = HalfMadePaths(path_digests, self._is_alive)
         self._files = StateMerger(
@@ -250,7 +252,8 @@ class StateRecorder:
             return ""
         outcome = await asyncio.to_thread(self._write, target, progress)
         self._warn(target, progress, outcome)
-        problem = outcome.problem or self._key_problem
+        is_needed = bool(handlers) or task in self._guarded
+        problem = (outcome.problem or self._key_problem) if is_needed else ""
         return f"cannot save the state: {problem}" if problem else ""
 
     async def wait_for_record(self, target: str) -> None:
@@ -372,7 +375,8 @@ class StateRecorder:
                 due.finish(event.index)
             elif event.reason == Reason.WHEN_FALSE and event.index in due.current:
                 due.added[event.index] = due.current[event.index]
-        if settle_path(event, event.index, progress) and event.task in progress.in_progress:
+        is_settled = settle_path(event, event.index, progress)
+        if is_settled and event.task in progress.in_progress and event.task in self._guarded:
             self._save(event.target)  # at once, or a kill would repeat the item
 
     def _finish_task(self, event: TaskFinished) -> None:

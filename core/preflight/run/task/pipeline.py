@@ -56,6 +56,8 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     """Returns whether the rollout kept the task waiting, which outdates its check."""
     checks_after: Callable[[TaskContext], NextChecks | None] | None
     """Returns the checks of later tasks, which may travel with the last change."""
+    read_params: Callable[[], Awaitable[None]] | None = None
+    """Masks a plugin's secret params. It may start the plugin, so the review binds that first."""
     checks: list[ItemResult] = []
     """The results for ``tell_rollout``."""
     to_apply: set[int] = set()
@@ -66,6 +68,8 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         await self.review.bind(self.ctx)
         await self.journal.record_sources()
         await self.journal.begin_check()
+        if self.read_params:
+            await self.read_params()
 
         self.reporter.start()
         await self.scheduler.check(self._checked)

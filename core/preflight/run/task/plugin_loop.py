@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
-from functools import cached_property
+from functools import cached_property, partial
 
 from msgspec.structs import replace
 
@@ -70,6 +70,8 @@ class PluginLoopScheduler(ItemScheduler):
         for window in self._windows(to_apply, report):
             await self._module.apply_items(window, self._due, self._ctx, report, self._options())
             self.outdate_checks()
+        windows_of = partial(self._windows, report=lambda _: None)
+        await self._module.verify_items(windows_of, self._ctx, self._options())
 
     def _options(self) -> LoopOptions:
         return LoopOptions(

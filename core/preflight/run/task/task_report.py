@@ -77,6 +77,8 @@ class TaskReport:
         self.basis: Basis | None = None
         self.sources_changed = False
         self._display_params: dict[str, str] = {}
+        self.shows_params = True
+        """False if nobody knows which params are secret, because their plugin does not start."""
         self.output = TaskOutputBuffer(context.target.name, spec.key, context.emit_lines)
         self.waits = TaskWaits(context.target.name, spec.key, context.emit)
         self.changes: list[Change] = []
@@ -136,7 +138,8 @@ class TaskReport:
         if self._context.digests is not None and not self._context.dry_run:
             self.param_digests |= self._context.digests.of(args)
         shown = without_hidden_content(args, self._inputs.module.public_content)
-        self._display_params = display_params(shown, self._context.mask)
+        if self.shows_params:
+            self._display_params = display_params(shown, self._context.mask)
 
     def is_caused_by_controller(self, exc: PreflightError) -> bool:
         """Return whether a failure is due to files that no task of this target can change."""

@@ -32,6 +32,7 @@ from preflight.interfaces.module import (
     Module,
     PipelineHooks,
     RunEnvironment,
+    SchemaModule,
     TaskContext,
     VerificationError,
 )
@@ -454,8 +455,15 @@ class TaskRun:
             waits=self.report.waits,
             tell_rollout=self._tell_rollout if self._context.on_checked else None,
             checks_after=self._checks and self._checks.after_change,
+            read_params=partial(self._read_params, ctx) if self._inputs.is_plugin else None,
             to_apply=self._to_apply,
         )
+
+    async def _read_params(self, ctx: TaskContext) -> None:
+        module, items = self._context.modules.get(self._spec.module), self._inputs.items
+        if isinstance(module, SchemaModule):
+            known = map(items.known_args_of, items.indexes)
+            self.report.shows_params = await module.read_params(known, ctx)
 
     def _start_timer(self, seconds: float) -> None:
         cancel = self._context.control.cancel

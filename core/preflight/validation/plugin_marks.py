@@ -1,0 +1,97 @@
+"""Find, before a run, the values that plugins' schemas mark as secret or as deprecated."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from preflight.errors import PreflightError
+from preflight.events.masking.names import is_plaintext_password
+from preflight.parsing.nested import as_dict
+from preflight.plan.offline import OfflineRenderer
+from preflight.plan.planner import TargetPlan
+from preflight.plugins.descriptors import Descriptor
+from preflight.plugins.schema_marks import SchemaMarks, key_name
+from preflight.project.playbook.model import Playbook, TaskSpec
+from preflight.templating.scope import REFERENCE
+from preflight.templating.template import has_template
+from preflight.validation.prerender import later_items, prerender, prerender_item
+from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.plugins.protocol import Handshake
+
+_Values = Mapping[str, object]
+
+
+class MarkedValues:
+    """The params and configs of the plugins in ``schemas``, as far as they are known offline."""
+
+    def __init__(
+        self,
+        playbook: Playbook,
+        plans: Sequence[TargetPlan],
+        schemas: Mapping[str, Handshake | Descriptor],
+    ) -> None:
+        self._playbook = playbook
+        self._plans = plans
+        self._schemas = schemas
+
+    def secrets(self) -> Iterator[str]:
+        """Yield the values to mask."""
+        for _, _, marks, values in self._values():
+            yield from filter(_is_literal, marks.secrets(values))
+
+    def deprecations(self) -> Iterator[NamedWarning]:
+        """Yield one warning for each task, and for each config, that has deprecated keys."""
+        warned: set[str] = set()
+        for subject, task, marks, values in self._values():
+            key = task.key if task else subject
+            if key not in warned and (warning := marks.deprecation(subject, values)):
+                warned.add(key)
+                yield self._located(warning, task)
+
+    def plaintext_passwords(self) -> Iterator[NamedWarning]:
+        """Yield a warning for each plain password, unless its key's name already gives one."""
+        warned: set[tuple[str, str]] = set()
+        for subject, task, marks, values in self._values():
+            for path, text in marks.passwords(values):
+                place = (task.key if task else subject, key_name(path))
+                is_plain = _is_literal(text) and is_plaintext_password("password", text)
+                if is_plain and place not in warned and not is_plaintext_password(path[-1], text):
+                    warned.add(place)
+                    warning = Warn.PLAINTEXT_PASSWORD.saying(
+                        f"{subject}: {place[1]} is a plain-text password: "
+                        "run preflight secret encrypt NAME, use secret:NAME"
+                    )
+                    yield self._located(warning, task)
+
+    def _located(self, warning: NamedWarning, task: TaskSpec | None) -> NamedWarning:
+        return task.warning(warning) if task else self._playbook.warning(warning, "plugins")
+
+    def _values(self) -> Iterator[tuple[str, TaskSpec | None, SchemaMarks, _Values]]:
+        """Yield each config, and the params of each item of each task, for each target."""
+        for name, schemas in self._schemas.items():
+            of_config = SchemaMarks(schemas.config_schema)
+            of_params = SchemaMarks(schemas.params_schema)
+            if of_config:
+                config = as_dict(self._playbook.plugins.get(name))
+                yield f"the config of {name}", None, of_config, config
+            for plan in self._plans if of_params else ():
+                renderer = OfflineRenderer(plan.vars)
+                for task in plan.all_tasks:
+                    if task.module == name:
+                        for params in _known_params(task, renderer):
+                            yield name, task, of_params, params
+
+
+def _known_params(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[_Values]:
+    with suppress(PreflightError):  # a template's error has a report of its own
+        yield prerender(task, renderer).params
+        for _, scope in later_items(task, renderer):
+            yield prerender_item(task, renderer, scope).params
+
+
+def _is_literal(text: str) -> bool:
+    return not (text.startswith(REFERENCE) or has_template(text))
