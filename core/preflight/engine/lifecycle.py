@@ -62,7 +62,7 @@ from preflight.engine.run_config import (
     task_definitions,
 )
 from preflight.engine.second_logins import second_login_hosts
-from preflight.engine.validation import validate_only_errors
+from preflight.engine.validation import marked_values, validate_only_errors
 from preflight.engine.warning_scope import narrowed_to_run
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import Event
@@ -224,6 +224,7 @@ class Engine:
         identity = vault.keys_text  # so far, it is set only if the tasks of this run need the key
         self._plans = SudoPasswords(vault.find, self._warnings.append).add_to_plans(self._plans)
         not_masked = self._mask_secrets()
+        self._mask_plugin_params()
         is_script = is_script_in(runs_folder(project), prepared.playbook.path)
         if is_script:
             self._discard_command_with_secret()
@@ -269,6 +270,12 @@ class Engine:
         for secret in self._secrets:
             self.bus.hide(secret)
         return not_masked
+
+    def _mask_plugin_params(self) -> None:
+        """Mask the secret params that are known now. A plugin's task masks the others."""
+        if marked := marked_values(self._prepared):
+            for value in set(marked.secrets()):
+                self.bus.hide_param(value)
 
     def _add_first_warnings(self, not_masked: str) -> None:
         """Collect the warnings with which the run begins, in the order in which they are shown.
@@ -330,6 +337,7 @@ class Engine:
             self._contention.claim(self.folder, self.warn_at_start)
         if self._validate_plugins is not None:
             await self._validate_plugins()
+            self._mask_plugin_params()  # more schemas are known now
 
         await self._complete_configuration(to_ask)
         await self._note_asked_checks()
@@ -406,6 +414,8 @@ class Engine:
     ) -> None:
         await self._stack.aclose()
         project = self._prepared.project.folder
+        if is_script_in(runs_folder(project), self._prepared.playbook.path):
+            self._discard_command_with_secret()  # a plugin's schema may be known only now
         if not self._request.bundle:
             summarize_runs(project, list_runs(project))
         if keep := self._prepared.settings.keep_runs:

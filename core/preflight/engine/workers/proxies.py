@@ -62,7 +62,7 @@ class RemoteState:
     async def before_change(
         self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
     ) -> str:
-        if task not in self.tracked_tasks:
+        if task not in self.tracked_tasks and not paths:
             return ""
         call = Call("before_change", target, task, items=items, paths=paths)
         return str(await self._main.ask(call) or "")

@@ -113,8 +113,8 @@ def script_of(playbook: bytes) -> str:
 
 def has_secret(playbook: Playbook, mask: Callable[[str], str]) -> bool:
     """Return whether what the user typed for a one-off command has anything to mask."""
-    texts = texts_in([playbook.plugins, *(task.params for task in playbook.tasks)])
-    typed = map(from_literal, texts)
+    values = [playbook.plugins, *(task.params for task in playbook.tasks)]
+    typed = [*map(from_literal, texts_in(values)), str(values)]  # the last one has the numbers
     return any(mask(text) != text for text in typed)
 
 

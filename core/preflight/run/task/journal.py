@@ -228,18 +228,26 @@ class TaskJournal:
 
     def _guard_paths(self, indexes: Iterable[int]) -> dict[int, str]:
         """Return the digests of the guard paths of some items, if the task has such paths."""
-        if self._inputs.effects(self._inputs.spec.params).guard_path is None:
+        inputs = self._inputs
+        if not inputs.is_plugin and inputs.effects(inputs.spec.params).guard_path is None:
             return {}
         return {index: self._path_digest(index) for index in indexes}
 
     def _path_digest(self, index: int) -> str:
-        """Identify an item by its rendered guard path, which survives edits of the task."""
+        """Identify an item by its rendered guard path, which survives edits of the task.
+
+        Without one, a plugin's item is identified by its value in the loop, if there is a loop.
+        """
         try:
             guard = self._inputs.effects(self._inputs.items.args(index)).guard_path
         except PreflightError:  # reported when the item runs
             return ""
-        if guard is None or (digests := self._context.digests) is None:
+        if (digests := self._context.digests) is None:
             return ""
+        if guard is None:
+            items = self._inputs.items
+            item = items.loop.values[index] if items.is_loop else None
+            return digests.of_value(item) if self._inputs.is_plugin else ""
         if (of_earlier_release := digests.of_value(list(guard))) in self._half_made:
             return of_earlier_release
         return digests.of_value(list(_joined(guard)))
