@@ -59,6 +59,7 @@ class Reason(StrEnum):
     PLUGIN_CONFIGURE = "plugin_configure"
     NOT_RESUMABLE = "not_resumable"
     STALE_RETRY = "stale_retry"
+    OVERLAPPED = "overlapped"
     TAG_FILTERED = "tag-filtered"
     WHEN_FALSE = "when-condition-false"
     DEPENDENCY_FAILED = "dependency-failed"

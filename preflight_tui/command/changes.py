@@ -1,10 +1,10 @@
-"""``changes``: list what applies have changed on which machine, without contacting any."""
+"""``changes``: list what applies have changed on which machine."""
 
 from __future__ import annotations
 
 import sys
 from argparse import ArgumentParser, Namespace
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
 
@@ -45,23 +45,40 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "--until", metavar="WHEN", help="up to and including a date or a run, or until 7d ago"
     )
+    parser.add_argument(
+        "--refresh",
+        action="store_true",
+        help="first read the journals on the targets, which have everybody's applies",
+    )
     add_output_flags(parser, outputs=("text", "json", "csv"))
 
 
 def run(args: Namespace) -> int:
     """Print the changes, newest first. The exit code is 1 if the list may lack some."""
     project = project_folder(Path.cwd())
+    problems: list[str] = []
+    if args.refresh:
+        from preflight_tui.command.shared.journals import refresh  # imports the engine
+
+        problems = refresh(project, args, _select(project, args.target, ChangeLists(project)))
+        if args.engine_ready_fd >= 0:  # the console reads the list itself
+            _print_problems(problems)
+            return 1 if problems else 0
     lists = ChangeLists(project)
     _print_changes(project, lists, args)
-    for problem in lists.problems:
+    _print_problems([*problems, *lists.problems])
+    return 1 if problems or lists.problems else 0
+
+
+def _print_problems(problems: Sequence[str]) -> None:
+    for problem in problems:
         print_error(f"changes may be missing from this list: {problem}")
-    return 1 if lists.problems else 0
 
 
 def _print_changes(project: Path, lists: ChangeLists, args: Namespace) -> None:
     applies = lists.applies
     since, until = period(args.since, args.until, run_ends(applies, list_runs(*lists.folders)))
-    machines = _select(project, args.target, lists.machines()) if args.target else None
+    machines = _select(project, args.target, lists)
     is_text = args.output not in ("json", "csv")
     is_cut = is_text and sys.stdout.isatty() and not since
     limit = _RUNS_ON_TERMINAL + 1 if is_cut else None
@@ -78,10 +95,15 @@ def _print_changes(project: Path, lists: ChangeLists, args: Namespace) -> None:
         print_error("no name or path in the list matches")
     elif applies:
         print_error(f"no change matches; the list begins on {_first_day(applies)}")
+    elif args.refresh:
+        print_error("no changes yet")
     else:
-        print_error("no changes yet: the list has only the applies that were run from here")
+        print_error("no changes yet: add --refresh for the applies that were not run from here")
     if note:
         print_error(note)
+    if not args.refresh and (unread := lists.count_unread(rows)):
+        applies_text = "1 apply" if unread == 1 else f"{unread} applies"
+        print_error(f"the tasks of {applies_text} from elsewhere are missing: add --refresh")
 
 
 def _print_entries(rows: Sequence[ChangeRow], *, is_cut: bool, is_search: bool) -> None:
@@ -107,13 +129,15 @@ def _fields(row: ChangeRow, at: str | datetime) -> dict[str, object]:
     return dict(zip(_COLUMNS, values, strict=True))
 
 
-def _select(folder: Path, selectors: Sequence[str], listed: Collection[str]) -> list[str]:
-    """Select like any other command, as if the ``listed`` machines were still in the inventory."""
+def _select(folder: Path, selectors: Sequence[str], lists: ChangeLists) -> list[str] | None:
+    """Select like any other command, as if the listed machines were still in the inventory."""
+    if not selectors:
+        return None
     from preflight.project.inventory.hosts import Host
     from preflight.project.inventory.loader import find_project, select  # slow import
 
     project = find_project(folder)
-    removed = sorted(set(listed).difference(host.name for host in project.hosts))
+    removed = sorted(lists.machines().difference(host.name for host in project.hosts))
     if removed:
         hosts = [*project.hosts, *(Host(name=name) for name in removed)]
         project = replace(project, hosts=hosts, has_inventory=True)

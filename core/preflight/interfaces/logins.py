@@ -7,6 +7,9 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import NamedTuple, Protocol, runtime_checkable
 
+from preflight.errors import TargetOfflineError
+
+_bans: ContextVar[list[str] | None] = ContextVar("login_bans", default=None)
 _observer: ContextVar[Callable[[], None] | None] = ContextVar("login_observer", default=None)
 
 
@@ -39,3 +42,21 @@ def observe_logins(observer: Callable[[], None]) -> Generator[None]:
         yield
     finally:
         _observer.reset(token)
+
+
+@contextmanager
+def without_logins() -> Generator[None]:
+    """Let an operation in this block fail if its connection is lost, instead of reconnecting."""
+    bans = ["the connection was lost"]
+    token = _bans.set(bans)
+    try:
+        yield
+    finally:
+        bans.clear()  # a task that began in the block has a copy of the context
+        _bans.reset(token)
+
+
+def expect_login_allowed() -> None:
+    """Raise :class:`TargetOfflineError` inside :func:`without_logins`."""
+    if bans := _bans.get():
+        raise TargetOfflineError(bans[0])

@@ -115,6 +115,7 @@ from preflight.module_support.params import (
 from preflight.module_support.paths.inspection import PathState, expect_file, expect_writable
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
+from preflight.module_support.web.http import TakenOverError
 from preflight.module_support.web.urls import display_url, parse_url
 from preflight.notes.paths import UrlNote
 from preflight.parsing.modes import fixed_bits, parse_mode
@@ -374,7 +375,9 @@ async def _download(params: DownloadParams, state: PathState, ctx: TaskContext) 
         # mask first: a truncated secret would no longer match
         problem = f"cannot download {display_url(ctx.mask(params.url))}: {cause.message}"
         if not (isinstance(exc, ServerDownError) and params.is_unknown(state)) or state.is_empty:
-            raise ModuleError(problem, cause.reason) from exc
+            error = ModuleError(problem, cause.reason)
+            error.may_retry = not isinstance(exc, TakenOverError)  # it would kill the other curl
+            raise error from exc
     message = f"kept {params.dest} until the next apply can compare it: {problem}"
     ctx.report_progress(message)
     return _Outcome(message, is_replaced=False, is_postponed=True)
@@ -412,6 +415,8 @@ async def _via_target(params: DownloadParams, state: PathState, ctx: TaskContext
     try:
         actual = await _fetch(params, spool, ctx)
         outcome = await _prepare_replacement(params, state, actual, ctx)
+    except TakenOverError:
+        raise  # the staging folder now belongs to the other run
     except BaseException as exc:
         if actual or not params.sha256 or (isinstance(exc, ModuleError) and not spool.size):
             await remove_staging(root, ctx)

@@ -1,13 +1,14 @@
 """The tracking files, or *notes*, that preflight keeps on a target.
 
 A controller's *record* is the event log of its own runs. Notes tell a controller what its record
-cannot, for example in a fresh CI checkout or after a colleague's apply. There are five kinds:
+cannot, for example in a fresh CI checkout or after a colleague's apply. There are six kinds:
 
 - The *note*, or pending-work file, of a playbook is about handlers and rollouts. ``storage.py`` has
   its format, ``keeper.py`` reads and writes it by the rules in ``halts.py`` and ``restarts.py``,
   ``settings.py`` has their input, and ``answers.py`` has their output.
 - The *change note*, or last-change file, of a playbook says who last changed the target, and from
   which commit: see ``changes.py``.
+- The *journal* lists the applies that have changed the target: see ``journal.py``.
 - The *folder note* says which checkouts have applied a folder's Git-ignored files: see
   ``folders.py``.
 - A *path note* says which URL a file came from, or that a command has not finished making a path:

@@ -21,10 +21,12 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.advice import Advice
+from preflight.errors import NotStartedError, Reason
 from preflight.events import LastChange, NewerCommit
 from preflight.events.types import timestamp
+from preflight.interfaces.logins import without_logins
 from preflight.interfaces.target import Account, Target
-from preflight.notes.storage import read_file, write_file
+from preflight.notes.storage import JournalEntry, JournalLine, JournalTask, exchange, write_file
 from preflight.project.checkout import Checkout, find_edit
 from preflight.project.inventory.hosts import Place
 from preflight.system.threads import run_in_thread
@@ -35,6 +37,7 @@ if TYPE_CHECKING:
     from preflight.notes.identity import Identity, LogIn
 
 _SHORT_HASH = 7
+_NO_NOTE = b"-"  # differs from every note, whereas an empty text would not be compared
 _GO_BACK = f"or {Advice.GO_BACK.format(warning=Warn.NEWER_COMMIT)}"
 _EARLIEST, _LATEST = datetime(1971, 1, 1, tzinfo=UTC), datetime(9000, 1, 1, tzinfo=UTC)
 
@@ -60,6 +63,9 @@ class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
     files_at: int = 0  # since 0.18.0, like the next fields; see Checkout
     variant: str = ""
     may_have_extra_vars: bool = True  # from `-e`, which earlier releases did not note
+    has_ended: bool = (
+        False  # a run that has logged in meanwhile thus sees that the file was written
+    )
 
     def is_repeat_of(self, other: ChangeNote) -> bool:
         """Return whether both runs apply the same: one commit, without edits and without ``-e``."""
@@ -96,19 +102,27 @@ class ChangeSettings(msgspec.Struct, frozen=True, kw_only=True):
 class ChangeTracker:
     """Compares one target's change notes with this checkout, and writes this run's note.
 
-    The note is written once, and if possible before the first change. It is then there even if the
-    run is cancelled, or cuts its own connection. An upload to a staging folder is no change yet.
-    The note is corrected if a task sends an edit that was saved during the run. Such a *late* note
-    does not replace one of newer work that a colleague has applied since our login.
+    The *opening* write comes before the first change if possible. The note is then there even if
+    the run is cancelled, or cuts its own connection. An upload to a staging folder is no change
+    yet. The note is corrected if a task sends an edit that was saved during the run. The *closing*
+    write follows the last task. Both also add a line to the target's journal.
+
+    No write replaces the note of an *overlapping* run: one that has written it since our login, and
+    is no repeat. Of two runs that mix their changes, at least one thus finds the other, and fails.
     """
 
     def __init__(
         self,
         settings: ChangeSettings | None = None,
         tell: Callable[[str], None] = lambda _: None,
+        entry: Callable[[], JournalEntry | None] = lambda: None,
     ) -> None:
         self._settings = settings
         self._tell = tell
+        self._entry = entry
+        self._known = ""  # the text of this playbook's note, as last read or written
+        self._is_open = False  # the journal may have a line that says so
+        self._overlapping: ChangeNote | None = None
         self._account: Account | None = None  # as the last login found it
         self._identity: Identity | None = None  # likewise
         self._has_tried = False
@@ -128,6 +142,7 @@ class ChangeTracker:
         if (settings := self._settings) is None:
             return None
         self._account = account
+        self._known = _text_of_playbook(account, settings.note)
         self.overrules_note = _is_overruled(account, settings)
         return _warning(account, settings)
 
@@ -153,21 +168,62 @@ class ChangeTracker:
         is_comparable = any(note.run == run for note in _notes_to_compare(account, settings))
         return is_comparable and _warning(account, settings) is None
 
+    @property
+    def overlap(self) -> str:
+        """Why the target fails, if another apply of this playbook has overlapped with this one."""
+        if (other := self._overlapping) is None:
+            return ""
+        return (
+            f"{_describe_run(other)} has overlapped with this apply, so the machine may have parts "
+            "of both: agree on which version is right, and apply it again"
+        )
+
+    def applies_since_login(self, account: Account) -> str:
+        """Describe the applies of other playbooks that a later login has found, or return ""."""
+        if not (self._account and self._settings):
+            return ""
+        own, earlier = self._settings.note, {(n.run, n.at) for n in _notes(self._account)}
+        notes = (n for n in _notes(account) if (n.run, n.at) not in earlier)
+        others = (n for n in notes if (n.project, n.playbook) != (own.project, own.playbook))
+        return " and ".join(map(_describe_run, others))
+
     async def overrule_note(self, target: Target) -> None:
         """Write this run's note even though nothing changed. See ``overrules_note``."""
-        if self._settings:
-            await self._write(target, self._settings.note)
+        async with self._writing:
+            if self._settings and not self._has_tried:
+                await self._write(target, self._journal_line(target, ()), has_ended=True)
+                self._overlapping = None  # this run has mixed nothing in
 
-    async def before_change(self, target: Target, task: str, *, is_late: bool = False) -> None:
-        """Write the note, unless it was tried before or only ``changed_when`` tells of a change."""
-        if self._settings and task in self._settings.certain_tasks:
-            await self._write(target, self._settings.note, is_late=is_late)
+    async def before_change(self, target: Target, task: str) -> None:
+        """Make the opening write, unless only ``changed_when`` tells of a change.
+
+        Raises :class:`NotStartedError` if another run overlaps with this one.
+        """
+        if self._settings is None or task in self._settings.certain_tasks:
+            await self._open(target)
+        if self._overlapping:
+            error = NotStartedError(self.overlap, Reason.OVERLAPPED)
+            error.may_retry = False
+            raise error
 
     async def after_tasks(self, target: Target, statuses: Mapping[str, str]) -> None:
         """Write the note if a task with ``changed_when`` has turned out to change the target."""
         settings = self._settings
         if settings and any(statuses.get(task) == "changed" for task in settings.uncertain_tasks):
-            await self._write(target, settings.note)
+            await self._open(target)
+
+    async def close(self, target: Target, tasks: tuple[JournalTask, ...]) -> None:
+        """Make the closing write, unless the connection is lost, as after a reboot."""
+        async with self._writing:
+            if not (self._is_open or tasks):
+                return
+            line = self._journal_line(target, tasks)
+            with without_logins():
+                if self._settings and self._is_open and not self._overlapping:
+                    await self._write(target, line, has_ended=True)
+                elif line:
+                    await exchange(target, "", b"", journal=line)
+            self._is_open = False
 
     @property
     def clean_at(self) -> float | None:
@@ -186,26 +242,50 @@ class ChangeTracker:
         if edit := await run_in_thread(find):
             note = replace(note, has_edits=True, first_edit=edit.path, editor=edit.editor)
             self._settings = replace(settings, note=note)
-            await self._write(target, note, again=True, is_late=True)
+            async with self._writing:
+                self._is_open = True
+                await self._write(target, self._journal_line(target))
+
+    async def _open(self, target: Target) -> None:
+        async with self._writing:
+            if self._is_open or self._has_tried:
+                return
+            line = self._journal_line(target)
+            if self._settings:
+                await self._write(target, line)
+            elif line:  # a one-off command has no note
+                await exchange(target, "", b"", journal=line)
+            self._is_open = True
+
+    def _journal_line(
+        self, target: Target, tasks: tuple[JournalTask, ...] | None = None
+    ) -> JournalLine | None:
+        if (entry := self._entry()) is None:
+            return None
+        from preflight.notes.journal import journal_line  # a check does not need it
+
+        has_edits = bool(self._settings and self._settings.note.has_edits)
+        return journal_line(target.name, replace(entry, has_edits=has_edits, tasks=tasks))
 
     async def _write(
-        self, target: Target, note: ChangeNote, *, again: bool = False, is_late: bool = False
+        self, target: Target, journal: JournalLine | None, *, has_ended: bool = False
     ) -> None:
-        """Try to write the note, but only once in a run unless ``again`` is set.
-
-        If it ``is_late``, first read the file, and keep a colleague's newer note.
-        """
-        async with self._writing:
-            if self._has_tried and not again:
-                return
-            name = file_name(target.name, note)
-            line = json.dumps(msgspec.to_builtins(note), separators=(",", ":")) + "\n"  # in ASCII
-            is_overtaken = is_late and self._is_newer(await read_file(target, name))
-            identity = self._identity.files_to_write() if self._identity else {}
-            if not is_overtaken and await write_file(target, name, line.encode(), identity):
-                self.written = note.summary()
-                self._name_unknown_commit()
-            self._has_tried = True
+        """Try to write the note, unless another run overlaps. The caller holds the lock."""
+        assert self._settings is not None
+        note = replace(self._settings.note, has_ended=has_ended)
+        name = file_name(target.name, note)
+        text = json.dumps(msgspec.to_builtins(note), separators=(",", ":"))  # in ASCII
+        content, known = f"{text}\n".encode(), self._known.encode() or _NO_NOTE
+        is_first = self.written is None
+        identity = self._identity.files_to_write() if self._identity and is_first else {}
+        found = await exchange(target, name, content, known, identity, journal)
+        other = decode_change_note(found or "")
+        if other and (other.run, other.at) != (note.run, note.at) and not note.is_repeat_of(other):
+            self._overlapping = other
+        elif found == "" or (found and await write_file(target, name, content, identity)):
+            self._known, self.written = text, note.summary()
+            self._name_unknown_commit()
+        self._has_tried = True
 
     def _name_unknown_commit(self) -> None:
         """Tell the operator if our note replaces one whose commit a shallow clone does not have.
@@ -222,13 +302,6 @@ class ChangeTracker:
                     "has applied: a shallow clone cannot tell whether it has that commit"
                 )
 
-    def _is_newer(self, line: str) -> bool:
-        """Return whether a note has come since the login, and has work that this checkout lacks."""
-        account, settings = self._account, self._settings
-        if not (account and settings) or line.strip() in map(str.strip, account.change_notes):
-            return False
-        return _warning(replace(account, change_notes=(line,)), settings) is not None
-
 
 def file_prefix(target: str) -> str:
     """Return how the files of a target's change notes begin. Targets may share an account."""
@@ -244,9 +317,14 @@ def decode_change_note(line: str) -> ChangeNote | None:
     """Return ``None`` for a note that is damaged, or has a later format."""
     with suppress(msgspec.DecodeError, UnicodeError):
         note = msgspec.json.decode(line, type=ChangeNote)
-        if _EARLIEST < note.at < _LATEST:  # else it cannot be shown in every time zone
+        if is_plausible(note.at):
             return note
     return None
+
+
+def is_plausible(moment: datetime) -> bool:
+    """Return whether a time that a target has stored can be shown in every time zone."""
+    return _EARLIEST < moment < _LATEST
 
 
 def last_change(account: Account) -> LastChange | None:
@@ -370,6 +448,19 @@ def _of_playbook(notes: list[ChangeNote], settings: ChangeSettings) -> list[Chan
 
 def _missed(notes: list[ChangeNote], checkout: Checkout) -> ChangeNote | None:
     return next((n for n in notes if checkout.has_missed(n.branch, n.authorship)), None)
+
+
+def _text_of_playbook(account: Account, own: ChangeNote) -> str:
+    for line in account.change_notes:
+        note = decode_change_note(line)
+        if note and (note.project, note.playbook) == (own.project, own.playbook):
+            return line.strip()
+    return ""
+
+
+def _describe_run(note: ChangeNote) -> str:
+    applied = _playbook_and_commit(note) if note.commit else note.playbook
+    return f"{note.user or 'somebody'}'s apply of {applied} (run {note.run})"
 
 
 def _playbook_and_commit(note: ChangeNote) -> str:

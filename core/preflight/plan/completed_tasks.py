@@ -23,6 +23,7 @@ from preflight.events import (
     HealthChecked,
     ItemFinished,
     RunStarted,
+    TargetFinished,
     TargetStarted,
     TaskFinished,
     TaskStarted,
@@ -210,8 +211,10 @@ def completed_targets(
 def restarted_targets(events: Iterable[Event], done: Mapping[str, Sequence[str]]) -> set[str]:
     """Return the targets that were unhealthy with all their tasks done, which a retry runs again.
 
-    The fix is then most likely in a task that has succeeded.
+    The fix is then most likely in a task that has succeeded. After an overlap, the other run may
+    have undone any task, so that target is among them too.
     """
+    overlapped: set[str] = set()
     finished: set[str] = set()
     verdicts: dict[str, str | None] = {}
     for event in events:
@@ -220,7 +223,9 @@ def restarted_targets(events: Iterable[Event], done: Mapping[str, Sequence[str]]
                 finished.add(event.target)
         elif isinstance(event, HealthChecked) and event.phase != "before":
             verdicts[event.target] = event.verdict
-    return {target for target in finished if verdicts.get(target) == "unhealthy"}
+        elif isinstance(event, TargetFinished) and event.reason == Reason.OVERLAPPED:
+            overlapped.add(event.target)
+    return overlapped | {target for target in finished if verdicts.get(target) == "unhealthy"}
 
 
 def intersect_paths(paths: Sequence[str], bounds: Sequence[str]) -> list[str]:

@@ -10,17 +10,19 @@ import asyncio
 from pathlib import Path
 from typing import ClassVar, NamedTuple
 
-from preflight.errors import ConfigError
+from preflight.errors import EXIT_CANCELLED, ConfigError
 from preflight.history.changes.rows import Apply
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.keys.table import Key, bindings, by_id
+from preflight_tui.console.screens.dialogs import TextDialog
 from preflight_tui.views.changes.entries import Entry, group_changes
 from preflight_tui.views.changes.entry_table import EntryTable, entry_details
 from preflight_tui.views.changes.lookup import ChangeLists
 from preflight_tui.views.text.parts import LazyLines, Parts
-from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.sanitize import plain, plain_output
 from preflight_tui.views.text.wording import join_names
 
+_JOB = "read journals"
 _FIRST_RUNS = 25
 _SETTLE_S = 0.08  # typing a word starts one search, and not one for each letter
 _MARGIN = 4  # the borders and the cursor
@@ -41,6 +43,7 @@ class Listing(NamedTuple):
     entries: list[Entry]
     notes: list[str]
     has_more: bool = False
+    foreign: frozenset[Apply] = frozenset()  # only a journal lists them
 
 
 def read_listing(project: Path, question: Question) -> Listing:
@@ -56,8 +59,10 @@ def read_listing(project: Path, question: Question) -> Listing:
         return Listing([], [str(exc)])
     notes = [f"Changes may be missing from this list: {each}" for each in lists.problems]
     notes += [search_note[0].upper() + search_note[1:]] if search_note else []
+    if lists.count_unread(rows):
+        notes.append("The tasks of some applies from elsewhere are missing: read the journals.")
     has_more = len({row.apply for row in rows}) >= question.run_count
-    return Listing(group_changes(rows), notes, has_more)
+    return Listing(group_changes(rows), notes, has_more, frozenset(lists.journal_applies))
 
 
 class ChangesScreen(HomeScreen):
@@ -144,7 +149,8 @@ class ChangesScreen(HomeScreen):
         lines: list[Parts] = [[(plain(note), "warning")] for note in notes]
         title = ""
         if (entry := self._entries.get(self.selected)) is not None:
-            title, is_kept = plain(entry.name), self._record_of(entry.apply) is not None
+            title = plain(entry.name)
+            is_kept = self._is_foreign(entry.apply) or self._record_of(entry.apply) is not None
             # Only the first note comes before the details, so that many cannot hide them.
             lines[1:1] = entry_details(entry, self.home.app.options.zone, is_kept=is_kept)
         self.detail.frame(title)
@@ -158,6 +164,9 @@ class ChangesScreen(HomeScreen):
             run_count = len({entry.apply for entry in listing.entries})
             self._ask(self._asked._replace(run_count=2 * run_count))
 
+    def _is_foreign(self, apply: Apply) -> bool:
+        return self._listing is not None and apply in self._listing.foreign
+
     def _record_of(self, apply: Apply) -> Path | None:
         """Return the folder of an apply's record. A later run may have taken the same ID."""
         for run, _ in self.home.overview.runs:
@@ -169,7 +178,7 @@ class ChangesScreen(HomeScreen):
         if (entry := self._entries.get(self.selected)) is None:
             return
         folder = self._record_of(entry.apply)
-        if entry.outcome == "unknown":
+        if entry.outcome == "unknown" or self._is_foreign(entry.apply):
             self.notify("That apply was run from elsewhere, so its record is not here.")
         elif folder is None or not folder.exists():
             self.notify("The record of that run is no longer kept, so it cannot be opened.")
@@ -180,6 +189,27 @@ class ChangesScreen(HomeScreen):
         """Switch between the selected machines and the whole fleet."""
         self.home.choices.changes_of_fleet ^= True
         self.show()
+
+    def action_read_journals(self) -> None:
+        """Run ``changes --refresh`` in the background, for the machines whose changes are shown."""
+        home, machines = self.home, self._asked.machines
+        if _JOB in home.jobs.activities:
+            home.jobs.say_busy("The journals are being read.")
+            return
+
+        async def refresh() -> None:
+            command = ["changes", "--refresh", *(home.target_args(machines) if machines else ())]
+            result = await home.jobs.run_command(command, asks_for_sudo=True)
+            if result.code == EXIT_CANCELLED:
+                return
+            self._asked_at = None  # so the list is read again
+            home.redraw()
+            output = result.output.strip().splitlines()
+            lines: list[Parts] = [[(plain_output(line), "")] for line in output]
+            title = "Some journals were not read" if result.code else "The journals were read"
+            home.app.push_screen(TextDialog(title, lines))
+
+        home.jobs.start(_JOB, "reading the journals", refresh)
 
     def action_filter_targets(self) -> None:
         """Prompt for words, and list the changes that have them while the operator types."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Generator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 
 from preflight.errors import ConfigError
@@ -36,9 +37,14 @@ class ChangeLists:
             self.problems.append("some runs belong to another account, such as root")
         with _as_config_error():
             from preflight.history.changes.database import listed_applies  # imports sqlite3
+            from preflight.history.changes.journal_list import JournalList
 
             self.applies: list[Apply] = [a for each in self.folders for a in listed_applies(each)]
-        self._foreign_rows = _foreign_rows(project, self.applies)
+            self._journals = JournalList(project, self.folders)
+            stubs = _foreign_rows(project, self.applies)
+            self._foreign_rows = self._journals.without_listed(stubs)
+        self.journal_applies = self._journals.foreign_applies
+        self.applies += self.journal_applies
         self.applies += dict.fromkeys(row.apply for row in self._foreign_rows)
 
     def machines(self) -> set[str]:
@@ -47,6 +53,7 @@ class ChangeLists:
 
         with _as_config_error():
             names = {name for folder in self.folders for name in listed_machines(folder)}
+            names.update(listed_machines(self.folders[0], of_journals=True))
         return names.union(row.machine for row in self._foreign_rows)
 
     def query(
@@ -57,6 +64,7 @@ class ChangeLists:
         until: str = "",
         words: Sequence[str] = (),
         limit: int | None = None,
+        with_journals: bool = True,
     ) -> list[ChangeRow]:
         """Return the rows that ``database.query_changes`` finds in each list, newest first.
 
@@ -70,14 +78,22 @@ class ChangeLists:
             for row in self._foreign_rows
             if since <= row.at <= (until or "9") and (wanted is None or row.machine in wanted)
         ]
+        query = partial(
+            query_changes, machines=machines, since=since, until=until, words=words, limit=limit
+        )
         with _as_config_error():
             for folder in self.folders:
-                rows += query_changes(
-                    folder, machines=machines, since=since, until=until, words=words, limit=limit
-                )
+                rows += query(folder)
+            if with_journals:
+                rows += query(self.folders[0], of_journals=True, leave_out=self._journals.recorded)
         rows.sort(key=lambda row: row.at, reverse=True)
         newest = set(list(dict.fromkeys(row.apply for row in rows))[:limit])
         return [row for row in rows if row.apply in newest]
+
+    def count_unread(self, rows: Sequence[ChangeRow]) -> int:
+        """Count the applies among ``rows`` whose tasks a refresh of the journals may bring."""
+        stubs = (row for row in rows if row.task is _UNKNOWN_TASKS)
+        return len({row.apply for row in stubs if row.at > self._journals.read_at(row.machine)})
 
     def search_note(
         self, words: Sequence[str], machines: Collection[str] | None, since: str, until: str
@@ -85,7 +101,13 @@ class ChangeLists:
         """Return why a search may have missed a path, or "" if it cannot have."""
         if not words:
             return ""
-        rows = self.query(machines=machines, since=since, until=until, words=["and ", " more"])
+        rows = self.query(
+            machines=machines,
+            since=since,
+            until=until,
+            words=["and ", " more"],
+            with_journals=False,
+        )
         tasks = dict.fromkeys(
             row.task.action_name or row.task.name
             for row in rows

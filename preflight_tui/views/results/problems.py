@@ -150,6 +150,7 @@ class Problems:
         self.needs_apply = False  # a retry was refused, or may have no task to run
         self.halts = OpenHalts()
         self.is_checkout_stale = False
+        self.has_overlap = False
         self.lacks_own_commit = False  # one that was applied from this very checkout
 
     def all(self) -> list[Problem]:
@@ -251,6 +252,7 @@ class Problems:
                 self.needs_apply = True
                 self._add(Kind.LEFT_ALONE, event, event.message)
             case TargetFinished(status="failed" | "refused" | "unreachable"):
+                self.has_overlap |= event.reason == Reason.OVERLAPPED
                 self.needs_apply |= event.reason == Reason.WARNING_AS_ERROR
                 if self.kinds_of(event.target).issubset(NOTICES):
                     is_review = event.reason == Reason.NOT_AS_REVIEWED

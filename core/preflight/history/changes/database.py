@@ -2,6 +2,7 @@
 
 The file uses the rollback journal, because a write-ahead log does not work on a network share.
 Most machines of a run have the same change, so its texts are stored once, in the table ``tasks``.
+A second file has the same tables for the machines' journals, and their bookmarks.
 """
 
 from __future__ import annotations
@@ -9,13 +10,15 @@ from __future__ import annotations
 import os
 import sqlite3
 import time
-from collections.abc import Collection, Generator, Sequence
+from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 from preflight.events.types import timestamp
 from preflight.history.changes.rows import (
+    NO_CHANGE,
     Apply,
+    Bookmark,
     ChangedTask,
     ChangeListError,
     ChangeRow,
@@ -44,8 +47,15 @@ _SCHEMA = (
     "CREATE INDEX tasks_of_apply ON tasks (apply)",
     f"PRAGMA user_version = {_FORMAT}",
 )
+_BOOKMARKS = """CREATE TABLE bookmarks (
+    machine TEXT PRIMARY KEY, position INTEGER NOT NULL, line BLOB NOT NULL,
+    damaged_before INTEGER NOT NULL, damaged INTEGER NOT NULL, since TEXT NOT NULL,
+    read_at TEXT NOT NULL)"""
 _APPLY_COLUMNS = "run_id, started_at, ended_at, playbook, user, git_commit, has_edits"
 _TASK_COLUMNS = "key, name, outcome, summary, action, action_name"
+_INSERT_APPLY = f"INSERT INTO applies ({_APPLY_COLUMNS}, extent) VALUES (?, ?, ?, ?, ?, ?, ?, ?)"
+_INSERT_TASK = f"INSERT INTO tasks (apply, {_TASK_COLUMNS}) VALUES (?, ?, ?, ?, ?, ?, ?)"
+_INSERT_CHANGE = "INSERT OR REPLACE INTO changes VALUES (?, ?, ?, ?, ?)"
 
 
 def store_changes(
@@ -61,20 +71,62 @@ def store_changes(
     the run's rows, unless those have a greater extent. ``recorded`` has the start times of the runs
     that still have a record, which do not expire. Raises :class:`ChangeListError`.
     """
-    path = database_path(project)
-    with _explaining_errors(path):
-        ensure_private_directory(path.parent)
-        with suppress(FileExistsError):  # SQLite would let everybody read a new file
-            os.close(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
-        with closing(_connect(path, wait_s)) as db:  # closing rolls back an open transaction
-            db.execute("BEGIN IMMEDIATE")
-            if not _has_tables(db, path):
-                for statement in _SCHEMA:
-                    db.execute(statement)
-            for extent, rows in readings:
-                _replace_apply(db, extent, rows)
-            _expire(db, recorded)
-            db.execute("COMMIT")
+    with _writing(database_path(project), _SCHEMA, wait_s) as db:
+        for extent, rows in readings:
+            _replace_apply(db, extent, rows)
+        _expire(db, recorded)
+
+
+def merge_journals(
+    project: Path, journals: Iterable[tuple[str, Sequence[ChangeRow], Bookmark]]
+) -> dict[str, Bookmark]:
+    """Store the rows and bookmarks of machines, and return the bookmarks.
+
+    The rows replace those of the same run on that machine. Raises :class:`ChangeListError`.
+    """
+    bookmarks: dict[str, Bookmark] = {}
+    path = database_path(project, of_journals=True)
+    with _writing(path, (*_SCHEMA, _BOOKMARKS), _READ_WAIT_S) as db:
+        task_numbers: dict[int, dict[ChangedTask, int | None]] = {}
+        for machine, rows, bookmark in journals:
+            applies = {apply: _merge_apply(db, apply) for apply in {row.apply for row in rows}}
+            delete = "DELETE FROM changes WHERE apply = ? AND machine = ?"
+            db.executemany(delete, [(number, machine) for number in applies.values()])
+            for row in rows:
+                number = applies[row.apply]
+                if number not in task_numbers:
+                    task_numbers[number] = {task: n for n, task in _tasks(db, number).items()}
+                if row.task not in (tasks := task_numbers[number]):
+                    tasks[row.task] = db.execute(_INSERT_TASK, (number, *row.task)).lastrowid
+                db.execute(_INSERT_CHANGE, (number, machine, row.task.key, row.at, tasks[row.task]))
+            insert = "INSERT OR REPLACE INTO bookmarks VALUES (?, ?, ?, ?, ?, ?, ?)"
+            db.execute(insert, (machine, *bookmark))
+            bookmarks[machine] = bookmark
+        _expire(db, ())
+    return bookmarks
+
+
+def read_bookmarks(project: Path) -> dict[str, Bookmark]:
+    """Return how far each machine's journal was read. Raises :class:`ChangeListError`."""
+    with _reading(project, of_journals=True) as db:
+        found = db.execute("SELECT * FROM bookmarks") if db else ()
+        return {machine: Bookmark(*columns) for machine, *columns in found}
+
+
+def machines_of(
+    project: Path, applies: Iterable[Apply], *, of_journals: bool = False
+) -> dict[Apply, set[str]]:
+    """Return the machines that the list has for some runs. Raises :class:`ChangeListError`."""
+    query = (
+        "SELECT DISTINCT machine FROM changes "
+        "WHERE apply = (SELECT id FROM applies WHERE started_at = ? AND run_id = ?)"
+    )
+    with _reading(project, of_journals=of_journals) as db:
+        return {
+            apply: {name for (name,) in db.execute(query, (apply.started_at, apply.run_id))}
+            for apply in applies
+            if db
+        }
 
 
 def query_changes(
@@ -85,18 +137,22 @@ def query_changes(
     until: str = "",
     words: Sequence[str] = (),
     limit: int | None = None,
+    of_journals: bool = False,
+    leave_out: Callable[[Apply], Collection[str]] = lambda _: (),
 ) -> list[ChangeRow]:
     """Return the matching rows, newest first. Raises :class:`ChangeListError`.
 
     ``since`` and ``until`` are inclusive, and formatted like the times of events. Each of the
     ``words`` must be a part of the task's name, its action's name or its summary, in any case.
-    ``limit`` counts runs, so that a change on many machines is never cut in two.
+    ``limit`` counts runs, so that a change on many machines is never cut in two. ``leave_out``
+    returns the machines whose rows of a run are not wanted. A journal's row has no paths, and
+    matches all words, because its task may have changed anything.
     """
     wanted = None if machines is None else set(machines)
     until = until or "9"  # later than any time
     rows: list[ChangeRow] = []
     run_count = 0
-    with _reading(project) as db:
+    with _reading(project, of_journals=of_journals) as db:
         if db is None:
             return []
         applies = db.execute(
@@ -107,29 +163,36 @@ def query_changes(
         for number, *columns in applies.fetchall():
             if run_count == limit:
                 break
-            apply, tasks = _apply(columns), _matching_tasks(db, number, words)
+            apply = _apply(columns)
+            # The search is in Python, because SQLite ignores the case of ASCII letters only.
+            tasks = {
+                key: task
+                for key, task in _tasks(db, number).items()
+                if task != NO_CHANGE and (task.matches(words) or of_journals)
+            }
             if not tasks:
                 continue
+            left_out = leave_out(apply)
             found = [
                 ChangeRow(at, machine, tasks[task], apply)
                 for at, machine, task in _changes(db, number, wanted)
-                if task in tasks and since <= at <= until
+                if task in tasks and since <= at <= until and machine not in left_out
             ]
             run_count += bool(found)
             rows += found
     return sorted(rows, key=lambda row: row.at, reverse=True)
 
 
-def listed_machines(project: Path) -> list[str]:
+def listed_machines(project: Path, *, of_journals: bool = False) -> list[str]:
     """Return the names of all machines in the list. Raises :class:`ChangeListError`."""
-    with _reading(project) as db:
+    with _reading(project, of_journals=of_journals) as db:
         found = db.execute("SELECT DISTINCT machine FROM changes") if db else ()
         return sorted(name for (name,) in found)
 
 
-def listed_applies(project: Path) -> list[Apply]:
+def listed_applies(project: Path, *, of_journals: bool = False) -> list[Apply]:
     """Return the runs in the list, newest first. Raises :class:`ChangeListError`."""
-    with _reading(project) as db:
+    with _reading(project, of_journals=of_journals) as db:
         if db is None:
             return []
         query = f"SELECT {_APPLY_COLUMNS} FROM applies ORDER BY started_at DESC"
@@ -141,17 +204,9 @@ def _apply(columns: Sequence[str]) -> Apply:
     return Apply(run_id, started_at, ended_at, playbook, user, commit, bool(has_edits))
 
 
-def _matching_tasks(
-    db: sqlite3.Connection, apply: int, words: Sequence[str]
-) -> dict[int, ChangedTask]:
-    """Search in Python, because SQLite ignores the case of ASCII letters only."""
-    tasks: dict[int, ChangedTask] = {}
+def _tasks(db: sqlite3.Connection, apply: int) -> dict[int, ChangedTask]:
     query = f"SELECT id, {_TASK_COLUMNS} FROM tasks WHERE apply = ?"
-    for number, key, name, outcome, summary, action, action_name in db.execute(query, (apply,)):
-        task = ChangedTask(key, name, outcome, summary, action, action_name)
-        if task.matches(words):
-            tasks[number] = task
-    return tasks
+    return {number: ChangedTask(*columns) for number, *columns in db.execute(query, (apply,))}
 
 
 def _changes(
@@ -171,17 +226,26 @@ def _replace_apply(db: sqlite3.Connection, extent: int, rows: Sequence[ChangeRow
         if stored[1] > extent:  # another process has read more of the record meanwhile
             return
         _delete_apply(db, stored[0])
-    insert = f"INSERT INTO applies ({_APPLY_COLUMNS}, extent) VALUES (?, ?, ?, ?, ?, ?, ?, ?)"
-    number = db.execute(insert, (*apply, extent)).lastrowid
-    insert = f"INSERT INTO tasks (apply, {_TASK_COLUMNS}) VALUES (?, ?, ?, ?, ?, ?, ?)"
+    number = db.execute(_INSERT_APPLY, (*apply, extent)).lastrowid
     tasks = {
-        task: db.execute(insert, (number, *task)).lastrowid
+        task: db.execute(_INSERT_TASK, (number, *task)).lastrowid
         for task in dict.fromkeys(row.task for row in rows)
     }
     db.executemany(
-        "INSERT OR REPLACE INTO changes VALUES (?, ?, ?, ?, ?)",
+        _INSERT_CHANGE,
         [(number, row.machine, row.task.key, row.at, tasks[row.task]) for row in rows],
     )
+
+
+def _merge_apply(db: sqlite3.Connection, apply: Apply) -> int:
+    """Return the number of a run, which each machine has seen end at another time."""
+    db.execute(
+        f"{_INSERT_APPLY} ON CONFLICT (started_at, run_id) DO UPDATE SET ended_at = "
+        "max(ended_at, excluded.ended_at), has_edits = max(has_edits, excluded.has_edits)",
+        (*apply, 0),
+    )
+    query = "SELECT id FROM applies WHERE started_at = ? AND run_id = ?"
+    return db.execute(query, (apply.started_at, apply.run_id)).fetchone()[0]
 
 
 def _expire(db: sqlite3.Connection, recorded: Collection[str]) -> None:
@@ -203,9 +267,25 @@ def _connect(path: Path, wait_s: float) -> sqlite3.Connection:
 
 
 @contextmanager
-def _reading(project: Path) -> Generator[sqlite3.Connection | None]:
+def _writing(path: Path, schema: Sequence[str], wait_s: float) -> Generator[sqlite3.Connection]:
+    """Open a list for one transaction, and create it if it is new."""
+    with _explaining_errors(path):
+        ensure_private_directory(path.parent)
+        with suppress(FileExistsError):  # SQLite would let everybody read a new file
+            os.close(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
+        with closing(_connect(path, wait_s)) as db:  # closing rolls back an open transaction
+            db.execute("BEGIN IMMEDIATE")
+            if not _has_tables(db, path):
+                for statement in schema:
+                    db.execute(statement)
+            yield db
+            db.execute("COMMIT")
+
+
+@contextmanager
+def _reading(project: Path, *, of_journals: bool = False) -> Generator[sqlite3.Connection | None]:
     """Open the list for one consistent reading. Yields ``None`` if nothing was stored yet."""
-    path = database_path(project)
+    path = database_path(project, of_journals=of_journals)
     with _explaining_errors(path):
         try:
             path.stat()

@@ -26,9 +26,16 @@ from preflight.events import (
     decode,
 )
 from preflight.events.from_text.messages import COMMAND_MODULES
-from preflight.history.changes.rows import SETTINGS_PREFIX, Apply, ChangedTask, ChangeRow, Outcome
+from preflight.history.changes.rows import (
+    SETTINGS_PREFIX,
+    Apply,
+    ChangedTask,
+    ChangeRow,
+    Outcome,
+    describe_command,
+)
+from preflight.project.playbook.program_names import program_of
 from preflight.records.run_folders import PastRun, RecordReader
-from preflight.system.patterns import lazy_pattern
 
 _MAX_PATHS = 50  # for each verb of a summary
 # The first fields of the lines that matter, each with a text that such a line must contain.
@@ -39,8 +46,6 @@ _RELEVANT = {
     b'{"type":"target_started"': b'"actions"',
     b'{"type":"target_finished"': b'"has_edits":true',
 }
-# A program's name, after any plain assignments. In other scripts, the first word may be a value.
-_PROGRAM = lazy_pattern(r"(?:\w+=[\w./:@%+,=*-]* +)*([\w./\\:+~-]+)(?:[ ;|&]|$)")
 
 _Place: TypeAlias = tuple[str, str]  # a machine, and a task's key
 
@@ -152,9 +157,7 @@ def _is_command(started: RunStarted) -> bool:
 
 def _describe_command(task: _Task) -> ChangedTask:
     """The task's name is the command line. In old records, its key is made from that too."""
-    program = _PROGRAM.match(task.name)
-    summary = f"ran {program[1]}" if program else "ran a script"
-    return ChangedTask("command", "command", task.outcome or "interrupted", summary)
+    return describe_command(program_of(task.name), task.outcome or "interrupted")
 
 
 def _outermost(key: str, actions: Sequence[PlannedAction]) -> PlannedAction | None:

@@ -10,7 +10,8 @@ from typing import Literal, NamedTuple, TypeAlias
 Outcome: TypeAlias = Literal["changed", "failed", "cancelled", "interrupted", "unknown"]
 """How a task ended after it began to change something. ``interrupted`` means that its run died.
 
-``unknown`` stands for all tasks of an apply that only a machine's last-change file has named.
+``unknown`` stands for all tasks of an apply that only a machine's last-change file has named, or
+whose entry in the machine's journal has no end.
 """
 
 SETTINGS_PREFIX = "set "
@@ -67,6 +68,29 @@ class ChangedTask(NamedTuple):
         return re.search(r"(^|; )and \d+ more$", self.summary) is not None
 
 
+NO_CHANGE = ChangedTask("", "", "unknown", "")
+"""Stands for an apply that a journal lists without any change. No query returns it."""
+
+
+def describe_command(program: str, outcome: Outcome) -> ChangedTask:
+    """Return the task of a one-off command, whose ``program`` may be unknown."""
+    return ChangedTask("command", "command", outcome, f"ran {program or 'a script'}")
+
+
+class Bookmark(NamedTuple):
+    """How far a machine's journal was read: up to the entry ``line``, which begins at ``offset``.
+
+    The journal has ``damaged`` lines, and is complete ``since`` a time, unless it has no entries.
+    """
+
+    offset: int = 0
+    line: bytes = b""
+    damaged_before: int = 0
+    damaged: int = 0
+    since: str = ""
+    read_at: str = ""
+
+
 class ChangeRow(NamedTuple):
     """The change that one task of one run has made on one machine. Its texts are unsanitized."""
 
@@ -76,6 +100,6 @@ class ChangeRow(NamedTuple):
     apply: Apply
 
 
-def database_path(project: Path) -> Path:
-    """Return the path of a project's change list."""
-    return project / ".preflight" / "changes" / "changes.db"
+def database_path(project: Path, *, of_journals: bool = False) -> Path:
+    """Return the path of a project's change list, or of its copy of the machines' journals."""
+    return project / ".preflight" / "changes" / ("journals.db" if of_journals else "changes.db")

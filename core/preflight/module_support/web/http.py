@@ -29,6 +29,7 @@ _TEMPORARY_ERRORS = (408, 429, 502, 503, 504)
 _DEFAULT_HEADERS = {"User-Agent": "preflight", "Accept": "*/*", "Accept-Encoding": "identity"}
 _CURL_CANNOT_RESUME = 33
 _CURL_TOO_LARGE = 63
+_KILLED = (-9, 128 + 9, 256 + 9)  # as Python, most shells and ksh report SIGKILL
 
 # The curl of a run that lost its connection would go on writing, even after the file is verified.
 _STOP_EARLIER_CURL = r"""
@@ -51,6 +52,10 @@ need gzip
 [ -s "$path" ] || exit 0
 gzip -dc <"$path" >"$path.plain" && mv -f "$path.plain" "$path" || { rm -f "$path.plain"; exit 1; }
 """
+
+
+class TakenOverError(ModuleError):
+    """curl was killed, as it is by a later run that downloads to the same staging folder."""
 
 
 class Request(NamedTuple):
@@ -194,6 +199,11 @@ curl -q --config - --silent --show-error --fail --globoff --location --max-redir
     if result.exit_code == NO_TOOL:
         message = "curl not found on the target: install it, or set via: controller"
         raise ModuleError(message, Reason.MISSING_PREREQUISITE)
+    if result.exit_code in _KILLED:
+        raise TakenOverError(
+            "curl was killed, probably because another apply began to download the same file: "
+            "apply again when that run has ended"
+        )
     heads, _, code = result.stdout.decode(errors="surrogateescape").rpartition("\n")
     status = int(code) if code.isdigit() else 0
     is_rest = bool(request.offset) and status == HTTPStatus.PARTIAL_CONTENT

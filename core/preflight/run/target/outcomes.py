@@ -32,6 +32,8 @@ class Outcomes:
         self.statuses: dict[str, Status | Literal["unreachable"]] = {}
         self.changed: set[str] = set()
         self.partly_applied: set[str] = set()  # changed the target, but have another status
+        self.touched: dict[str, Literal["changed", "failed", "cancelled"]] = {}
+        """How each task has ended that has changed the target, or began to."""
         self._not_as_reviewed: set[str] = set()
         self._blocking: dict[str, Reason] = {}  # tasks whose dependents must not run
         self._stopped_by: Skip | None = None  # says which task stopped the target
@@ -67,6 +69,7 @@ class Outcomes:
         name: str = "",
         refusal_reason: Reason | None = None,
         is_partly_applied: bool = False,
+        has_begun_change: bool = False,
     ) -> None:
         """Record a task's outcome; ``refusal_reason`` is set if the review stopped it."""
         name = name or key  # a template may render as an empty name
@@ -79,6 +82,11 @@ class Outcomes:
             self.changed.add(key)
         if is_partly_applied:
             self.partly_applied.add(key)
+        if status in ("failed", "ignored", "cancelled"):
+            if is_partly_applied or has_begun_change:
+                self.touched[key] = "cancelled" if status == "cancelled" else "failed"
+        elif status == "changed" or is_partly_applied:
+            self.touched[key] = "changed"
         cause = f"{name} {'was cancelled' if status == 'cancelled' else 'failed'} before it"
         facts = MessageFacts(stopped_by="cancel" if status == "cancelled" else "failure")
         skip = Skip(Reason.DEPENDENCY_FAILED, cause, facts)

@@ -33,6 +33,7 @@ from preflight.events.types import UNREACHABLE
 from preflight.events.warning_gate import WarningError, warning_event, was_left_alone
 from preflight.interfaces.target import Target
 from preflight.notes.changes import ChangeTracker, last_change
+from preflight.notes.storage import JournalEntry
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
 from preflight.project.playbook.scopes import Scopes
@@ -55,7 +56,7 @@ class TargetReport:
         self.outcomes = Outcomes(plan, dry_run=context.dry_run)
         self.health: dict[HealthPhase, HealthChecked] = {}
         self.health_digest = ""
-        self.change_tracker = ChangeTracker(context.change_settings, self._tell_once)
+        self.change_tracker = ChangeTracker(context.change_settings, self._tell_once, self._entry)
         self.objection: NamedWarning | None = None
         """A warning that is an error, and stops the target at its first change."""
         self._objection_to_apply: NamedWarning | None = None  # in a check, which it does not stop
@@ -63,6 +64,8 @@ class TargetReport:
         self.halts: list[HaltNotice] = []
         self.has_unreviewed_change = False
         """Whether the target was refused, or failed, only because it differs from the review."""
+        self.is_overlapped = False
+        """Whether the target failed because another apply of the playbook changed it meanwhile."""
         self.ending = ""
         """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
         self.has_edits = False
@@ -75,6 +78,21 @@ class TargetReport:
     def never_answered(self) -> bool:
         """Whether ``--allow-offline`` excuses the target."""
         return self.ending == "offline" and self._may_be_off
+
+    def _entry(self) -> JournalEntry | None:
+        if (entry := self._context.journal_entry) is None:
+            return None
+        from preflight.run.target.journal_texts import opening_entry  # a check does not need it
+
+        return opening_entry(entry, self._plan.tasks, self._context.mask)
+
+    async def close_journal(self, target: Target) -> None:
+        """Tell the target which tasks have changed it, if any."""
+        if entry := self._context.journal_entry:
+            from preflight.run.target.journal_texts import changed_tasks
+
+            tasks = changed_tasks(entry, self._plan.tasks, self.outcomes, self._context.mask)
+            await self.change_tracker.close(target, tasks)
 
     def record_login(self) -> None:
         self._was_connected = True
@@ -173,6 +191,8 @@ class TargetReport:
     def completed(self) -> str:
         """Report the end of the tasks. A target with health checks is ok only if they passed."""
         self._end_doubt()
+        if overlap := self.change_tracker.overlap:
+            return self.finished("failed", reason=Reason.OVERLAPPED, message=overlap)
         status, health = self.outcomes.status, self.health.get("after")
         is_unhealthy_or_unknown = health is not None and health.verdict in ("unhealthy", "unknown")
         if self.outcomes.fails_only_for_review and not is_unhealthy_or_unknown:
@@ -358,6 +378,7 @@ class TargetReport:
 
     def record_end(self, event: TargetFinished) -> None:
         self.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED
+        self.is_overlapped = event.reason == Reason.OVERLAPPED
         self.has_edits = bool(event.last_change and event.last_change.has_edits)
         own = "unhealthy" if event.reason == Reason.UNHEALTHY else event.no_contact
         self.ending = "left_alone" if was_left_alone(event) else own

@@ -258,9 +258,17 @@ class TargetRun:
             report.warn_of_refusal()
             if report.objection:
                 return report.objected
+        target, statuses = context.target, tasks.outcomes.statuses
+        if tasks.may_have_changed:
+            await self._unless_cancelled(
+                partial(report.change_tracker.after_tasks, target, statuses)
+            )
         await self._settle_notes(context)
         if tasks.may_have_changed:
-            await self._unless_cancelled(partial(self._announce_change, context.target))
+            await self._unless_cancelled(
+                partial(announce_change, target, self._plan.tasks, statuses)
+            )
+        await self._unless_cancelled(partial(report.close_journal, target))
 
         is_bundle = context.verify_folder is not None
         if not (is_bundle and self.counts.failed):  # it may have stopped for a restart
@@ -303,11 +311,6 @@ class TargetRun:
     async def _run_pass(self, tasks: TaskPass) -> None:
         self.report.outcomes = tasks.outcomes  # they also count after an internal error
         await tasks.run()
-
-    async def _announce_change(self, target: Target) -> None:
-        statuses = self.report.outcomes.statuses
-        await self.report.change_tracker.after_tasks(target, statuses)
-        await announce_change(target, self._plan.tasks, statuses)
 
     async def _settle_notes(self, context: TargetContext) -> None:
         tracker = self.report.change_tracker
@@ -427,6 +430,10 @@ class TargetRun:
             return self.report.health_unknown(phase, difference)
         before = self.health.get("before")
         health = await evaluate_health(self._plan, context, phase, before)
+        if health and phase == "soak" and health.verdict in ("unhealthy", "unknown"):
+            others = self.report.change_tracker.applies_since_login(context.target.account)
+            if others:
+                health = replace(health, reason=f"{health.reason}; meanwhile there was {others}")
         ends_soak |= self.counts.failed > 0  # a failed target gets no soak
         with suppress(Stopped):
             async with context.control.scope(self.name):

@@ -87,6 +87,7 @@ class TaskPass:
             name=report.name,
             refusal_reason=report.refusal_reason,
             is_partly_applied=report.is_partly_applied,
+            has_begun_change=report.has_changed and not report.changed_nothing,
         )
         return status
 

@@ -151,9 +151,13 @@ class TaskJournal:
                 report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
                 message = f"not applied, because the state could not record it: {problem}"
                 raise PreflightError(Reason.STATE_NOT_SAVED, message)
-        await context.note.before_change(self._inputs.spec.key)
         if not self._inputs.module.stages:  # an unfinished upload changes nothing
-            await self.note_on_target()
+            try:
+                await self.note_on_target()
+            except NotStartedError:
+                report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
+                raise
+        await context.note.before_change(self._inputs.spec.key)
         claims = None
         if context.bases is not None and report.basis is not None:
             claims = context.bases.claims(self._inputs, report.basis)
@@ -164,11 +168,10 @@ class TaskJournal:
         if (state := self._context.state) is not None:
             await state.wait_for_record(self._context.target.name)
 
-    async def note_on_target(self, *, is_late: bool = False) -> None:
-        """Tell the target that this run changes it, unless it knows."""
+    async def note_on_target(self) -> None:
+        """Tell the target that this run changes it, unless it knows. Raises after an overlap."""
         context = self._context
-        key = self._inputs.spec.key
-        await context.change_tracker.before_change(context.target, key, is_late=is_late)
+        await context.change_tracker.before_change(context.target, self._inputs.spec.key)
 
     def item_applied(self, result: ItemResult) -> None:
         failure = result.failure

@@ -18,6 +18,7 @@ from preflight.errors import (
     TargetOfflineError,
     TargetUnreachable,
 )
+from preflight.interfaces.logins import expect_login_allowed
 from preflight.interfaces.sudo import LoginRefusedError, PasswordSource
 from preflight.interfaces.target import Become, Notice
 from preflight.system.asyncssh_adapter import asyncssh
@@ -59,6 +60,7 @@ class Connection:
     @classmethod
     async def open(cls, route: list[Login]) -> Connection:
         """Log in to each server through the previous one. Raises :class:`TargetUnreachable`."""
+        expect_login_allowed()
         clients: list[Client] = []
         try:
             for login in route:

@@ -12,6 +12,7 @@ from typing import TypeVar
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
+from preflight.interfaces.logins import expect_login_allowed
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -298,6 +299,7 @@ class WindowsTarget:
             validate_become(become)
         async with self._opening:
             if not self._is_open(None):
+                expect_login_allowed()
                 lost, session = (
                     self._sessions.get(None),
                     Session(file_prefix(self.name), self.note_file),

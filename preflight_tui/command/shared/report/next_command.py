@@ -308,6 +308,10 @@ _AFTER_AN_APPLY: Sequence[_Rule] = (
     (lambda run: run.lacks_only_unreviewed_targets, _new_review),
     (lambda run: run.end.status == "ok" and bool(run.halts.notices), _close_halt),
     (lambda run: run.end.status == "ok", _nothing),
+    (
+        lambda run: run.results.problems.has_overlap,
+        lambda run: _same_apply(run, "Next, if yours is the right version"),
+    ),
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),
     (lambda run: run.bypassed_halt_with_tags, _close_halt),
