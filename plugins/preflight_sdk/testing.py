@@ -31,7 +31,7 @@ from preflight_sdk.protocol import BECOME, COPY, FILE_ERRORS, FILES, FORWARD, MA
 from preflight_sdk.results import ApplyResult, CheckResult, RunInfo, RunResult, TargetInfo
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable, Collection, Iterable
     from os import PathLike
     from types import ModuleType
 
@@ -217,10 +217,11 @@ class Harness:
         cancel_at: int = 0,
         cancel_after: int = 0,
         kill_at: int = 0,
+        interrupted: bool = False,
     ) -> Outcome:
         """Run ``check``; see :meth:`apply`."""
         plan = _FaultPlan(cancel_at, cancel_after, kill_at, self._allow_cleanup)
-        return self._call(self.module.check, args, plan)
+        return self._call(self.module.check, args, plan, interrupted)
 
     def apply(
         self,
@@ -229,29 +230,37 @@ class Harness:
         cancel_at: int = 0,
         cancel_after: int = 0,
         kill_at: int = 0,
+        interrupted: bool = False,
     ) -> Outcome:
         """Run ``apply``.
 
         ``cancel_at=n`` cancels during operation n, which then has no effect. ``cancel_after=n``
         cancels just after it completes. ``kill_at=n`` simulates a kill at operation n.
+        ``interrupted`` sets ``ctx.interrupted``. For a batch, it lists the indexes of such items.
         """
         plan = _FaultPlan(cancel_at, cancel_after, kill_at, self._allow_cleanup)
-        return self._call(self.module.apply, args, plan)
+        return self._call(self.module.apply, args, plan, interrupted)
 
-    def check_batch(self, *items: Params) -> BatchOutcome:
+    def check_batch(self, *items: Params, interrupted: Collection[int] = ()) -> BatchOutcome:
         """Run ``check`` for several items as one batch."""
-        return self._batch("check", items)
+        return self._batch("check", items, interrupted)
 
-    def apply_batch(self, *items: Params) -> BatchOutcome:
+    def apply_batch(self, *items: Params, interrupted: Collection[int] = ()) -> BatchOutcome:
         """Run ``apply`` for several items as one batch."""
-        return self._batch("apply", items)
+        return self._batch("apply", items, interrupted)
 
-    def _batch(self, method: str, items: tuple[Params, ...]) -> BatchOutcome:
+    def _batch(
+        self, method: str, items: tuple[Params, ...], interrupted: Collection[int]
+    ) -> BatchOutcome:
         ctx, outcome = self._context(), BatchOutcome()
         port = _Port(
             self.target, self._info, ctx, outcome, _FaultPlan(0, 0, 0, self._allow_cleanup)
         )
-        sent = decode(encode([{"index": n, "args": args} for n, args in enumerate(items)]).decode())
+        entries = [
+            {"index": n, "args": args, "interrupted": n in interrupted}
+            for n, args in enumerate(items)
+        ]
+        sent = decode(encode(entries).decode())
 
         def report(entry: Params) -> None:
             index = entry["index"]
@@ -278,8 +287,10 @@ class Harness:
         method: Callable[[Context, Params, Handle], CheckResult | ApplyResult],
         args: Params | None,
         plan: _FaultPlan,
+        interrupted: bool,
     ) -> Outcome:
         ctx, outcome = self._context(), Outcome()
+        ctx.interrupted = interrupted
         handle = Handle(_Port(self.target, self._info, ctx, outcome, plan), ctx, self._info)
         sent = decode(encode(args or {}).decode())  # reject non-JSON args, as a host would
         assert isinstance(sent, dict)
