@@ -16,20 +16,30 @@ if TYPE_CHECKING:
 
 
 def path_as_string(value: object) -> object:
-    """Make a socket's path fit for the wire, so that the host can explain why it refuses it."""
+    """Make a socket's path fit for the wire, also where the host will refuse it."""
     return value.__fspath__() if isinstance(value, PathLike) else value  # pyright: ignore[reportUnknownVariableType]
 
 
+def _local_address(result: dict[str, object]) -> tuple[str, int] | str:
+    match result:
+        case {"path": str(path)}:
+            return path
+        case {"host": str(host), "port": int(port)}:
+            return host, port
+        case _:
+            raise HandleError("forward: the host's response has no address")
+
+
 @contextmanager
-def forwarded(wire: Port, ctx: Context, params: dict[str, object]) -> Generator[tuple[str, int]]:
+def forwarded(
+    wire: Port, ctx: Context, params: dict[str, object]
+) -> Generator[tuple[str, int] | str]:
     """Keep a forward open during the block. A cancel of ``ctx`` ends it."""
     result = wire.request("forward", params, ctx, None)
-    host, port = result.get("host"), result.get("port")
-    if not (isinstance(host, str) and isinstance(port, int)):
-        raise HandleError("forward: the host's response has no address")
+    address = _local_address(result)
     closing = {"handle": result.get("handle")}
     try:
-        yield host, port
+        yield address
     except BaseException:
         closing["aborted"] = True  # the host need not wait long for an address that is silent
         raise

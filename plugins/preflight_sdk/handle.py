@@ -31,18 +31,20 @@ from preflight_sdk.protocol import (
     FILES,
     FOLDERS,
     FORWARD,
+    INPUT,
     MASKING,
     RESULTS,
     STREAM,
+    UNIX_FORWARD,
 )
 from preflight_sdk.results import Change, RunResult
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable, Iterable, Mapping
     from contextlib import AbstractContextManager
     from os import PathLike
-    from typing import Protocol
+    from typing import Protocol, overload
 
     from preflight_sdk.connection import Port, Turn
     from preflight_sdk.results import Item, TargetInfo
@@ -113,6 +115,8 @@ class Handle:
         self,
         script: str,
         *,
+        stdin: str | bytes = b"",
+        env: Mapping[str, str] | None = None,
         check: bool = False,
         stream: bool = False,
         timeout: float | None = None,
@@ -122,9 +126,14 @@ class Handle:
         With ``check``, a non-zero exit code raises CommandFailed, which fails the task unless it is
         caught. With ``stream``, the operator sees its lines as they are printed, or at its end on
         a host without ``preflight-tui/stream``. Raises HandleError if the script cannot be run.
+
+        ``stdin`` and the variables in ``env`` are never recorded, so use them for passwords. On a
+        host without ``preflight-tui/input``, they raise HandleError and the script does not run.
         """
         _require_text("run_command", script, ": use shlex.join() to convert a list of arguments")
-        params: dict[str, object] = {"script": script}
+        params: dict[str, object] = {"script": script, **_command_input(stdin, env or {})}
+        if (stdin or env) and not self._ctx.has_capability(INPUT):
+            raise HandleError(f"stdin and env need a host with {INPUT}: upgrade preflight-tui")
         is_live = stream and self._ctx.has_capability(STREAM)
         if is_live:
             params["stream"] = True
@@ -325,14 +334,31 @@ class Handle:
         # A cancel must not stop it, since the clean-up may use the secret.
         self._port.request("mask", {"text": text}, self._cleanup_ctx, None)
 
+    if TYPE_CHECKING:
+
+        @overload
+        def forward(
+            self, port: int, host: str = "127.0.0.1"
+        ) -> AbstractContextManager[tuple[str, int]]: ...
+
+        @overload
+        def forward(self, *, path: str | PathLike[str]) -> AbstractContextManager[str]: ...
+
     def forward(
-        self, port: int, host: str = "127.0.0.1"
-    ) -> AbstractContextManager[tuple[str, int]]:
+        self,
+        port: int | None = None,
+        host: str = "127.0.0.1",
+        *,
+        path: str | PathLike[str] | None = None,
+    ) -> AbstractContextManager[tuple[str, int] | str]:
         """Return a context manager that gives a local ``(host, port)`` for a TCP service.
 
         Connections to it reach ``host`` and ``port`` as the target sees them, until the block ends.
         A cancel cuts them, and the block then raises Cancelled. Raises HandleError for WinRM, for a
         device, and on a host without ``preflight-tui/forward``.
+
+        With ``path``, the service is a Unix socket, and the block gets the path of a private local
+        socket. That needs ``preflight-tui/unix-forward``, and does not work on Windows.
 
         Connecting always succeeds, so read a reply to know that the service is up. If data is lost
         after the plugin has closed its socket, the host fails the apply.
@@ -340,7 +366,17 @@ class Handle:
         self._require_open()
         if not self._ctx.has_capability(FORWARD):
             raise HandleError(f"forward needs a host with {FORWARD}: upgrade it")
-        params = {"host": path_as_string(host), "port": path_as_string(port)}
+        if (port is None) == (path is None) or (path is not None and host != "127.0.0.1"):
+            raise TypeError("forward takes either port, with an optional host, or path")
+        params: dict[str, object]
+        if path is None:
+            params = {"host": path_as_string(host), "port": path_as_string(port)}
+        elif self._ctx.has_capability(UNIX_FORWARD):
+            params = {"path": fspath(path)}
+        else:
+            raise HandleError(
+                f"a Unix socket needs a host with {UNIX_FORWARD}: upgrade preflight-tui"
+            )
         if self._is_recheck:
             params["check"] = True
         if self._index is not None:
@@ -410,6 +446,16 @@ class Handle:
     def _require_open(self) -> None:
         if self._ended:
             raise HandleError("this call has been answered: its handle is closed")
+
+
+def _command_input(stdin: object, env: Mapping[str, object]) -> dict[str, object]:
+    data = stdin.encode() if isinstance(stdin, str) else stdin
+    if not isinstance(data, bytes | bytearray):
+        raise TypeError(f"stdin takes text or bytes, not {type(stdin).__name__}")
+    for name, value in env.items():
+        _require_text(f"env: {name}", value)
+    members: dict[str, object] = {"stdin": _encode_data(data)} if data else {}
+    return {**members, "env": dict(env)} if env else members
 
 
 def _permissions(

@@ -25,6 +25,8 @@ FORWARD = "preflight-tui/forward"
 STREAM = "preflight-tui/stream"
 RECHECK = "preflight-tui/recheck"
 MASKING = "preflight-tui/mask"
+INPUT = "preflight-tui/input"
+UNIX_FORWARD = "preflight-tui/unix-forward"
 
 EXTENSIONS = (
     PARAMS_SCHEMA,
@@ -44,6 +46,8 @@ EXTENSIONS = (
     STREAM,
     RECHECK,
     MASKING,
+    INPUT,
+    UNIX_FORWARD,
 )
 """The extensions that the SDK always offers. Each is active if the host lists it too."""
 

@@ -19,7 +19,7 @@ from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
 from shutil import rmtree
 from tempfile import mkdtemp
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 from weakref import finalize
 
 from preflight_sdk.codec import decode, encode
@@ -27,7 +27,17 @@ from preflight_sdk.context import Context
 from preflight_sdk.errors import NO_TARGET, Cancelled, Denied, HandleError, NotFound
 from preflight_sdk.handle import Handle, list_files
 from preflight_sdk.handlers import Batch, BatchRun
-from preflight_sdk.protocol import BECOME, COPY, FILE_ERRORS, FILES, FORWARD, MASKING, RESULTS
+from preflight_sdk.protocol import (
+    BECOME,
+    COPY,
+    FILE_ERRORS,
+    FILES,
+    FORWARD,
+    INPUT,
+    MASKING,
+    RESULTS,
+    UNIX_FORWARD,
+)
 from preflight_sdk.results import ApplyResult, CheckResult, RunInfo, RunResult, TargetInfo
 
 if TYPE_CHECKING:
@@ -202,6 +212,8 @@ class Harness:
             FILES,
             FORWARD,
             MASKING,
+            INPUT,
+            UNIX_FORWARD,
             *([BECOME] if become else []),
         )
         self._config = config or {}
@@ -328,7 +340,18 @@ def load(path: str | PathLike[str]) -> ModuleType:
 class Op:
     """A recorded handle operation. Fields that its method does not use are empty."""
 
-    __slots__ = ("become", "data", "files", "method", "options", "path", "script", "source")
+    __slots__ = (
+        "become",
+        "data",
+        "env",
+        "files",
+        "method",
+        "options",
+        "path",
+        "script",
+        "source",
+        "stdin",
+    )
 
     def __init__(
         self,
@@ -348,6 +371,8 @@ class Op:
         self.files = files or {}  # contents by relative path; "" is a source that is a file
         self.options: Params = {}  # mode, owner, group and delete, or a forward's host and port
         self.become = ""
+        self.stdin = b""
+        self.env: dict[str, str] = {}
 
     def __repr__(self) -> str:
         return f"<{self.method} {self.path or self.script[:60]!r}>"
@@ -365,15 +390,23 @@ class FakeTarget:
         self.protected = set(protected)
         self.files: dict[str, bytes] = dict(files or {})
         self._answers: list[tuple[str, Answer]] = []
-        self._services: dict[tuple[object, object], tuple[str, int]] = {}
+        self._services: dict[tuple[object, object], Params] = {}
 
     def on_run(self, part: str, answer: Answer) -> None:
         """Respond with ``answer`` to scripts that contain ``part``. Later rules take precedence."""
         self._answers.insert(0, (part, answer))
 
-    def on_forward(self, port: int, address: tuple[str, int], *, host: str = "127.0.0.1") -> None:
-        """Make ``handle.forward(port, host)`` give ``address``, where the test runs a server."""
-        self._services[host, port] = address
+    def on_forward(
+        self, port: int | str, address: tuple[str, int] | str, *, host: str = "127.0.0.1"
+    ) -> None:
+        """Make ``handle.forward(port, host)`` give ``address``, where the test runs a server.
+
+        For ``handle.forward(path=…)``, pass that path and the path of the test's own socket.
+        """
+        if isinstance(address, tuple):
+            self._services[host, port] = {"host": address[0], "port": address[1]}
+        else:
+            self._services[host, port] = {"path": os.fspath(address)}
 
     def do(self, op: Op) -> Params:
         """Perform an operation and return its wire result. Raises HandleError on failure."""
@@ -387,18 +420,7 @@ class FakeTarget:
             case "copy" | "compare":
                 return self._copy(op)
             case "forward":
-                host, port = op.options["host"], op.options["port"]
-                for value in (port, host):
-                    if isinstance(value, str) and "/" in value:
-                        raise HandleError(
-                            f"forward: {value!r} is a path, but Unix sockets are not supported: "
-                            "give a TCP port, or run a client on the target with run_command"
-                        )
-                if (address := self._services.get((host, port))) is None:
-                    raise HandleError(
-                        f"no service is defined for {host}:{port}: add one with on_forward()"
-                    )
-                return {"host": address[0], "port": address[1]}
+                return self._forward(op)
             case "put_file":
                 self.files[op.path] = op.data
                 return {}
@@ -413,6 +435,18 @@ class FakeTarget:
                 return {"data": b2a_base64(self.files[op.path], newline=False).decode()}
             case _:
                 return self._run(op.script)
+
+    def _forward(self, op: Op) -> Params:
+        host, port = op.options.get("host", "127.0.0.1"), op.options.get("port")
+        for value in (port, host):
+            if isinstance(value, str) and "/" in value:
+                raise HandleError(
+                    f"forward: {value!r} is a path: pass a Unix socket as path, without port"
+                )
+        if (address := self._services.get((host, op.path or port))) is None:
+            service = op.path or f"{host}:{port}"
+            raise HandleError(f"no service is defined for {service}: add one with on_forward()")
+        return address
 
     def _copy(self, op: Op) -> Params:
         """List the files that differ from the source. For ``copy``, also change them."""
@@ -469,6 +503,8 @@ def op_of(method: str, params: Params) -> Op:
         source=os.path.abspath(text["source"]) if "source" in text else "",
         files=files,
     )
+    op.stdin = a2b_base64(text.get("stdin", ""))
+    op.env = cast("dict[str, str]", params.get("env", {}))
     op.options = {
         name: params[name]
         for name in ("mode", "owner", "group", "delete", "host", "port")

@@ -319,6 +319,20 @@ class ForwardingTarget(Protocol):
         ...
 
 
+@runtime_checkable
+class UnixForwardingTarget(Protocol):
+    """A target that can connect to a Unix socket, provided that it is a POSIX machine."""
+
+    @property
+    def info(self) -> TargetInfo:
+        """See :attr:`Machine.info`."""
+        ...
+
+    async def connect_unix(self, path: str, protocol: asyncio.Protocol) -> None:
+        """Like :meth:`ForwardingTarget.connect_tcp`. It connects as the login account."""
+        ...
+
+
 class ChainingTarget(Protocol):
     """A remote target on which a write and its verification can share a round trip."""
 

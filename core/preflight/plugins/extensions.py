@@ -12,6 +12,7 @@ repeats the names, and a test compares them. See docs/plugins/protocol.md.
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from typing import Annotated, NamedTuple
 
 import msgspec
@@ -37,6 +38,8 @@ STREAM = "preflight-tui/stream"
 FILES = "preflight-tui/files"
 RECHECK = "preflight-tui/recheck"
 MASKING = "preflight-tui/mask"
+INPUT = "preflight-tui/input"
+UNIX_FORWARD = "preflight-tui/unix-forward"
 
 
 class Extension(NamedTuple):
@@ -170,6 +173,21 @@ EXTENSIONS = {
         rank=16,
         is_always_in_verify=True,
     ),
+    INPUT: Extension(
+        can="give a command stdin and variables",
+        otherwise="a password must be in the script",
+        unit="command",
+        rank=16,
+        needs_shell=True,
+        is_always_in_verify=True,
+    ),
+    UNIX_FORWARD: Extension(
+        can="connect to a Unix socket on the target",
+        otherwise="it reaches only TCP ports",
+        rank=10,
+        needs_shell=True,
+        is_always_in_verify=True,
+    ),
     FOLDERS: Extension(
         can="upload a new folder in one step",
         otherwise="its files are sent one by one",
@@ -192,16 +210,29 @@ HOST_CAPABILITIES = tuple(name for name, extension in EXTENSIONS.items() if not 
 """The extensions that the host offers for every target."""
 
 LOOPBACK = "127.0.0.1"
+_MAX_SOCKET_PATH_BYTES = 107
 ByteCount = Annotated[int, msgspec.Meta(ge=0, le=2**53)]  # the range that all JSON parsers support
 
 
 class RunCommandParams(msgspec.Struct, frozen=True):
-    """A script for the target's native shell. The untyped members belong to :data:`STREAM`."""
+    """A script for the target's native shell. The untyped members belong to :data:`STREAM`.
+
+    ``stdin``, which is base64 on the wire, and ``env`` belong to :data:`INPUT`.
+    """
 
     script: str
+    stdin: bytes | None = None
+    env: dict[str, str] | None = None
     stream: object = None
     index: object = None
     parent: int | None = None
+
+    def __post_init__(self) -> None:
+        for name, value in (self.env or {}).items():
+            if not re.fullmatch(r"[A-Za-z_][A-Za-z0-9_]*", name):
+                raise ValueError(f"env: {name[:80]!r} is not a valid variable name")
+            if "\0" in value:
+                raise ValueError(f"env: {name} contains a NUL character: pass the value in stdin")
 
 
 class PutFileParams(msgspec.Struct, frozen=True):
@@ -255,13 +286,14 @@ class GetFileParams(msgspec.Struct, frozen=True):
 
 
 class ForwardParams(msgspec.Struct, frozen=True):
-    """An address as the target sees it. ``index`` identifies the batch item.
+    """A TCP address or a socket's path, as the target sees it. ``index`` is the batch item.
 
     ``check`` marks a forward that a check opens within an ``apply_batch``.
     """
 
-    port: Annotated[int, msgspec.Meta(ge=1, le=65535)]
+    port: Annotated[int, msgspec.Meta(ge=1, le=65535)] | None = None
     host: str = LOOPBACK
+    path: str | None = None
     index: int | None = None
     cleanup: bool = False
     check: bool = False
@@ -271,6 +303,20 @@ class ForwardParams(msgspec.Struct, frozen=True):
         # sshd would drop the whole connection for a NUL.
         if not re.fullmatch(r"[\w.:%-]{1,253}", self.host):
             raise ValueError(f"host {self.host[:80]!r} is not a name or an IP address")
+        if (self.port is None) == (self.path is None) or (self.path and self.host != LOOPBACK):
+            raise ValueError("give either port, with an optional host, or path")
+        if self.path is None:
+            return
+        if not self.path.startswith("/") or "\0" in self.path:
+            raise ValueError(f"path {self.path[:200]!r} is not an absolute path")
+        if len(self.path.encode()) > _MAX_SOCKET_PATH_BYTES:
+            raise ValueError(f"the path of a socket has at most {_MAX_SOCKET_PATH_BYTES} bytes")
+
+    @property
+    def address(self) -> str:
+        """The service's address, as messages show it."""
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return self.path or f"{host}:{self.port}"
 
 
 class CloseForwardParams(msgspec.Struct, frozen=True):
@@ -283,6 +329,18 @@ class CloseForwardParams(msgspec.Struct, frozen=True):
 
 FileParams = GetFileParams | PutFileParams | PutFolderParams | CopyParams
 OperationParams = RunCommandParams | FileParams | ForwardParams | CloseForwardParams
+
+
+def require_extension(params: OperationParams, active: Collection[str]) -> None:
+    """Raise ``ValueError`` for a member of an inactive extension that must not be ignored."""
+    if isinstance(params, RunCommandParams) and (params.stdin or params.env):
+        members, extension = "stdin or env", INPUT
+    elif isinstance(params, ForwardParams) and params.path:
+        members, extension = "path", UNIX_FORWARD
+    else:
+        return
+    if extension not in active:
+        raise ValueError(f"to send {members}, list {extension} in the plugin's capabilities")
 
 
 class Operation(NamedTuple):

@@ -1,4 +1,4 @@
-"""Serve ``forward``: listen on loopback, and relay each connection to a service on the target.
+"""Serve ``forward``: listen locally, and relay each connection to a service on the target.
 
 Nothing is sent to the target until the plugin connects, since some services notice an empty
 connection. A refusal therefore comes too late for the operation's result. It is kept, and added to
@@ -12,18 +12,21 @@ until the data is delivered or lost, and later results wait behind it.
 from __future__ import annotations
 
 import asyncio
+import os
 import socket
+import sys
+import tempfile
 from collections import deque
 from collections.abc import Callable, Mapping
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from functools import partial
 from itertools import count
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple, TypeVar, cast
 
 import msgspec
 
 from preflight.errors import PreflightError, TargetError
-from preflight.interfaces.target import ForwardingTarget, NothingListensError
+from preflight.interfaces.target import ForwardingTarget, NothingListensError, UnixForwardingTarget
 from preflight.plugins import timeouts
 from preflight.plugins.deliveries import Connection, Deliveries
 from preflight.plugins.extensions import LOOPBACK, ForwardParams
@@ -37,22 +40,22 @@ Report = Callable[[list[BatchResult]], None]
 
 _IPV6_LOOPBACK = "::1"
 _ACCEPT_STEPS = 3  # turns of the event loop from a waiting connection to its relay
+_MAX_NAME_BYTES = 70  # of a socket, so that its path under /tmp fits into an address everywhere
 
 
 def refuse_socket_path(params: Mapping[str, object]) -> None:
-    """Raise ``ValueError`` if the params of a ``forward`` name a Unix socket."""
+    """Raise ``ValueError`` if a ``forward`` has a socket's path in the place of a TCP address."""
     for value in (params.get("port"), params.get("host")):
         if isinstance(value, str) and "/" in value:
-            raise ValueError(
-                f"{value[:200]!r} is a path, but Unix sockets are not supported: "
-                "give a TCP port, or run a client on the target with run_command"
-            )
+            raise ValueError(f"{value[:200]!r} is a path: pass a Unix socket as path, without port")
 
 
 async def _connect(
     target: ForwardingTarget, params: ForwardParams, protocol: asyncio.Protocol
 ) -> None:
     """Connect to the service. One that binds to ``localhost`` may listen only on ``::1``."""
+    if params.port is None:
+        return await cast("UnixForwardingTarget", target).connect_unix(params.address, protocol)
     loop = asyncio.get_running_loop()
     started_at = loop.time()
     try:
@@ -68,6 +71,35 @@ async def _connect(
         raise
 
 
+def _require_forwarding(params: ForwardParams, target: object) -> ForwardingTarget:
+    if not isinstance(target, ForwardingTarget):
+        raise TargetError("forward: WinRM cannot forward a port: reach this target over SSH")
+    if params.path and not (
+        sys.platform != "win32"
+        and isinstance(target, UnixForwardingTarget)
+        and target.info.runtime_kind == "posix-shell"
+    ):
+        raise TargetError(
+            "forward: a Unix socket cannot be forwarded if the target or the controller runs "
+            "Windows: use a TCP port, or run a client on the target with run_command"
+        )
+    return target
+
+
+def _listen_privately(path: str, cleanup: ExitStack) -> socket.socket:
+    """Listen on a Unix socket that only this account can reach, until ``cleanup`` removes it.
+
+    A TCP port would give every account on the controller the rights of the target's socket. The
+    socket keeps its name, because some clients, such as PostgreSQL's, take only its folder.
+    """
+    name = os.path.basename(path)
+    if not 0 < len(name.encode()) <= _MAX_NAME_BYTES:
+        name = "socket"
+    # Not under TMPDIR, whose path may be too long for a socket's address.
+    folder = cleanup.enter_context(tempfile.TemporaryDirectory(prefix="preflight-", dir="/tmp"))
+    return socket.create_server(f"{folder}/{name}", family=socket.AF_UNIX)
+
+
 async def _accept_waiting_connections() -> None:
     for _ in range(_ACCEPT_STEPS):
         await asyncio.sleep(0)
@@ -81,7 +113,10 @@ class _HeldResult(NamedTuple):
 class _Listener:
     """One forward, with its open connections."""
 
-    def __init__(self, params: ForwardParams, server: asyncio.Server, relays: set[Relay]) -> None:
+    def __init__(
+        self, params: ForwardParams, server: asyncio.Server, relays: set[Relay], cleanup: ExitStack
+    ) -> None:
+        self._cleanup = cleanup
         self.params = params
         self._server = server
         self._relays = relays
@@ -99,6 +134,7 @@ class _Listener:
         self._server.close()
         for relay in self._relays:
             relay.abort()
+        self._cleanup.close()
 
 
 class Forwards:
@@ -107,7 +143,7 @@ class Forwards:
     def __init__(self) -> None:
         self._handles = count(1)
         self._listeners: dict[int, _Listener] = {}
-        self._failures: dict[int | None, dict[tuple[str, int], str]] = {}  # by item and address
+        self._failures: dict[int | None, dict[str, str]] = {}  # by item and address
         self._deliveries = Deliveries()
         self._is_apply = False
         self._is_recheck = False
@@ -133,14 +169,11 @@ class Forwards:
 
     async def open(self, params: ForwardParams, target: object) -> dict[str, object]:
         """Listen, and return the operation's result. Raises :class:`TargetError`."""
-        if not isinstance(target, ForwardingTarget):
-            raise TargetError("forward: WinRM cannot forward a port: reach this target over SSH")
+        connect = partial(_connect, _require_forwarding(params, target), params)
         relays: set[Relay] = set()
-        host = f"[{params.host}]" if ":" in params.host else params.host
 
         def accept() -> asyncio.Protocol:
-            connect = partial(_connect, target, params)
-            relay = Relay(f"{host}:{params.port}", connect, partial(self._record_outcome, params))
+            relay = Relay(params.address, connect, partial(self._record_outcome, params))
             if self._is_apply and not params.check:
                 self._deliveries.add(params.index, relay)
             relays.add(relay)
@@ -149,15 +182,22 @@ class Forwards:
                 relay.abort()
             return relay.near
 
+        cleanup = ExitStack()
+        result: dict[str, object]
         try:
-            sock = socket.create_server((LOOPBACK, 0))
+            if params.path:
+                sock = _listen_privately(params.path, cleanup)
+                result = {"path": sock.getsockname()}
+            else:
+                sock = socket.create_server((LOOPBACK, 0))
+                result = {"host": LOOPBACK, "port": sock.getsockname()[1]}
         except OSError as exc:
+            cleanup.close()
             raise TargetError(f"forward: the controller cannot listen: {exc.strerror}") from exc
         # It starts only once it is listed, so that a cancel cannot miss it.
         loop, handle = asyncio.get_running_loop(), next(self._handles)
         server = await loop.create_server(accept, sock=sock, start_serving=False)
-        self._listeners[handle] = _Listener(params, server, relays)
-        result: dict[str, object] = {"host": LOOPBACK, "port": sock.getsockname()[1]}
+        self._listeners[handle] = _Listener(params, server, relays, cleanup)
         await server.start_serving()
         return {**result, "handle": handle}
 
@@ -168,7 +208,7 @@ class Forwards:
         await listener.close(is_aborted=is_aborted)
         self._listeners.pop(handle, None)
         params = listener.params
-        return {"failed": (params.host, params.port) in self._failures.get(params.index, {})}
+        return {"failed": params.address in self._failures.get(params.index, {})}
 
     async def close_all(self, *, is_aborted: bool = False) -> None:
         """Close the forwards that a call has left open."""
@@ -263,6 +303,6 @@ class Forwards:
     def _record_outcome(self, params: ForwardParams, reason: str) -> None:
         failures = self._failures.setdefault(params.index, {})
         if reason:
-            failures[params.host, params.port] = reason
+            failures[params.address] = reason
         else:  # the plugin has waited for the service
-            failures.pop((params.host, params.port), None)
+            failures.pop(params.address, None)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Mapping
 
 from msgspec.structs import replace
 
@@ -15,7 +16,14 @@ _LAST_LINES = 100
 _GAP = b"\n[...]\n"
 
 
-async def run_streamed(script: str, ctx: TaskContext, keep_bytes: int) -> ExecResult:
+async def run_streamed(
+    script: str,
+    ctx: TaskContext,
+    keep_bytes: int,
+    *,
+    stdin: bytes = b"",
+    env: Mapping[str, str] | None = None,
+) -> ExecResult:
     """Keep the start of each stream and its last lines, which say why a command failed."""
     last = defaultdict[Stream, LineTail](lambda: LineTail(_LAST_LINES))
 
@@ -33,6 +41,8 @@ async def run_streamed(script: str, ctx: TaskContext, keep_bytes: int) -> ExecRe
         room = keep_bytes - len(_GAP) - len(end)
         return start[:room] + _GAP + end
 
-    result = await replace(ctx, output=output).exec(script, stream=True, keep_bytes=keep_bytes)
+    result = await replace(ctx, output=output).exec(
+        script, stdin=stdin, env=env, stream=True, keep_bytes=keep_bytes
+    )
     stdout, stderr = with_end(result.stdout, "out"), with_end(result.stderr, "err")
     return replace(result, stdout=stdout, stderr=stderr)

@@ -39,8 +39,10 @@ from preflight.plugins.extensions import (
     FILES,
     FORWARD,
     HANDLE_OPERATIONS,
+    INPUT,
     PARENT,
     STREAM,
+    UNIX_FORWARD,
     CloseForwardParams,
     CopyParams,
     FileParams,
@@ -49,6 +51,7 @@ from preflight.plugins.extensions import (
     PutFileParams,
     PutFolderParams,
     RunCommandParams,
+    require_extension,
 )
 from preflight.plugins.file_rules import FileRules
 from preflight.plugins.files import (
@@ -306,13 +309,17 @@ class OperationServer:
         if kind is ForwardParams:
             _refuse_socket_path(request)
         params = _put_params(request) if kind is PutFileParams else _params(request, kind)
+        try:
+            require_extension(params, self.capabilities)
+        except ValueError as exc:
+            raise RpcError(INVALID_PARAMS, f"{request.method}: {exc}") from exc
         # The parent is the id of the call for which the plugin sent this operation.
         if params.parent not in (None, self.call_id):
             raise RpcError(OP_FAILED, f"{request.method}: its call {params.parent} has ended")
         if params.parent is not None:
             self._activity.count(PARENT)
         if isinstance(params, ForwardParams):
-            self._activity.count(FORWARD)
+            self._activity.count(UNIX_FORWARD if params.path else FORWARD)
             return msgspec.json.encode(await self.forwards.open(params, ctx.target))
         if isinstance(params, CloseForwardParams):
             closed = await self.forwards.close(params.handle, is_aborted=params.aborted)
@@ -380,14 +387,16 @@ class OperationServer:
             self._activity.count(STREAM)
             keep_bytes = min(DEFAULT_KEEP_BYTES, limit // _MAX_GROWTH)
             ctx = ctx.for_item(params.index) if is_int(params.index) else ctx
-        script = params.script
+        script, stdin, env = params.script, params.stdin or b"", params.env
+        if stdin or env:
+            self._activity.count(INPUT)
         if ctx.become and ctx.target.info.runtime_kind == "posix-shell":
             script = in_session(script, ctx.become)
         with self._activity.command(params.script, ctx):
             if stream:
-                completed = await run_streamed(script, ctx, keep_bytes)
+                completed = await run_streamed(script, ctx, keep_bytes, stdin=stdin, env=env)
             else:
-                completed = await ctx.exec(script, keep_bytes=keep_bytes)
+                completed = await ctx.exec(script, stdin=stdin, env=env, keep_bytes=keep_bytes)
         if completed.exit_code == 0 and (warning := completed.background_warning):
             ctx.warn(warning)
         if completed.exit_code != 0 and self._hide is not None:

@@ -12,6 +12,7 @@ first byte on, because a transport forgets its buffer before it reports that the
 from __future__ import annotations
 
 import asyncio
+import select
 import socket
 import struct
 import sys
@@ -137,7 +138,9 @@ class NearEnd(_RelayEnd):
     def is_closed_by_plugin(self) -> bool:
         """Return whether the plugin has closed its socket, and not only the sending side.
 
-        Both look alike on the connection. Linux lists a socket with an inode for as long as a
+        A Unix socket reports a hang-up only in the first case.
+
+        Over TCP, both look alike. Linux lists a socket with an inode for as long as a
         process holds it, which also tells while the end of its data has yet to arrive. On other
         systems, both count as closed once that end has arrived.
         """
@@ -145,7 +148,11 @@ class NearEnd(_RelayEnd):
             return False
         plugin = self.transport.get_extra_info("peername")
         host = self.transport.get_extra_info("sockname")
-        if plugin is None or host is None:
+        if isinstance(host, str) and (sock := _own_socket(self.transport)) and sock.fileno() >= 0:
+            poll = select.poll()
+            poll.register(sock, select.POLLHUP)
+            return bool(poll.poll(0))
+        if not plugin or not host:
             return self.finished_sending.is_set()
         with suppress(OSError), open("/proc/net/tcp", encoding="ascii") as sockets:
             for line in sockets:
@@ -156,7 +163,7 @@ class NearEnd(_RelayEnd):
         return self.finished_sending.is_set()
 
     def abort(self) -> None:
-        """End the connection. The plugin sees a reset, so that half an answer never looks whole."""
+        """End the connection. Over TCP, a reset keeps half an answer from looking whole."""
         if self.transport is not None and not self.transport.is_closing():
             _reset_on_close(self.transport)
         super().abort()

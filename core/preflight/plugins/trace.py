@@ -8,6 +8,8 @@ Secrets are masked, including inside base64. A plugin that has been given a secr
 may find an earlier one on the target, which masking does not know. So from then on, the files that
 it reads and the old values in its diffs are masked whole.
 
+The ``stdin`` and ``env`` of a command are always masked.
+
 A write error ends the file but not the run.
 """
 
@@ -181,7 +183,10 @@ class Tap:
             self._emit(frame, text, value, age_ms=round((time.monotonic() - frame.at) * 1000, 3))
 
     def _read(self, frame: RawFrame) -> tuple[str, dict[str, object] | None]:
-        text, value = _masked(frame.data, partial(self._mask, frame.direction))
+        from preflight.plugins.command_input import without_input  # few runs trace
+
+        data = without_input(frame.data) if frame.direction == "in" else frame.data
+        text, value = _masked(data, partial(self._mask, frame.direction))
         if frame.direction == "in" and _is_mask_request(frame, value):
             # The frame is traced before it is served, so masking does not know its secret yet.
             self._has_secret = True

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 
 from preflight.events import Event, PluginWarning
 from preflight.events.masking.excerpts import excerpt
+from preflight.plugins.command_input import without_input
 from preflight.plugins.rpc.state import LargeMessage, Violation
 from preflight.system.listing import first_few
 from preflight.text import format_bytes
@@ -43,7 +44,7 @@ class Warnings:
 
     def violation(self, violation: Violation) -> None:
         """Warn about a protocol violation, quoting the start of its line."""
-        line = excerpt(violation.line, 200)
+        line = excerpt(without_input(violation.line), 200)
         if violation.noise:
             self._noise = self._noise or excerpt(line.strip(), _QUOTED_CHARS)
             self._count("stdout_noise", "", f"printed on stdout, not stderr: {line}")

@@ -65,7 +65,7 @@ async def ping(connection: asyncssh.SSHClientConnection) -> None:
     await connection._make_global_request(b"keepalive@openssh.com")  # pyright: ignore[reportPrivateUsage]
 
 
-def send_window(channel: asyncssh.SSHTCPChannel[bytes]) -> int:
+def send_window(channel: asyncssh.SSHTCPChannel[bytes] | asyncssh.SSHUNIXChannel[bytes]) -> int:
     """Return how many more bytes the server is ready to take on a channel."""
     return channel._send_window  # pyright: ignore[reportPrivateUsage]
 

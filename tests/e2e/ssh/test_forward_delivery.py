@@ -482,7 +482,7 @@ def test_exemptions_stay_as_they_are_without_a_proxy():
 
 
 async def test_socket_path_gets_a_clear_error(tmp_path):
-    path, message = "/run/player.sock", "Unix sockets are not supported"
+    path, message = "/run/player.sock", "is a path: pass a Unix socket as path"
     command = [str(write(tmp_path, LOCAL, "", path))]
     assert message in (await run(tmp_path)).text
 

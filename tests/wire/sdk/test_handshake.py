@@ -39,6 +39,8 @@ EXTENSIONS = [
         "stream",
         "recheck",
         "mask",
+        "input",
+        "unix-forward",
     )
 ]
 MARKER = Path(__file__).resolve().parents[3] / "plugins" / "preflight-plugin-marker_file"

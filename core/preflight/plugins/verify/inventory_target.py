@@ -113,10 +113,12 @@ class _Machine(LocalTarget):
             raise ConfigError(NO_USER_ON_WINDOWS)
         await self._ctx.exec("exit 0")
 
-    def _run(self, script: str) -> dict[str, object]:
+    def _run(
+        self, script: str, stdin: bytes = b"", env: Mapping[str, str] | None = None
+    ) -> dict[str, object]:
         if self._ctx.become is not None and self.info.runtime_kind == "posix-shell":
             script = in_session(script, self._ctx.become)
-        result = self._wait(self._ctx.exec(script))
+        result = self._wait(self._ctx.exec(script, stdin=stdin, env=env))
         return command_result(result.text, result.error_text, result.exit_code)
 
     def _read(self, path: str) -> bytes:

@@ -37,6 +37,7 @@ from preflight.errors import ConfigError, PluginError
 from preflight.events.masking import MASK
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.nested import as_dict, as_list
+from preflight.plugins.command_input import without_input
 from preflight.plugins.extensions import PARAMS_SCHEMA
 from preflight.plugins.protocol import read_handshake
 from preflight.plugins.trace import TRACE_FORMAT
@@ -209,8 +210,8 @@ class _Player:
             self._driver.write(message.text.encode() + b"\n")
             return
         if "method" not in frame:
-            if "port" in as_dict(frame.get("result")):
-                # A forward: by now, its recorded port may belong to any service of this machine.
+            if "handle" in as_dict(frame.get("result")):
+                # A forward: by now, its recorded address may belong to any service of this machine.
                 frame = {"jsonrpc": "2.0", "id": frame.get("id"), "error": _NO_FORWARD}
                 self.has_refused_forward = True
             frame = {**frame, "id": self._ids.get(id_key(frame.get("id")), frame.get("id"))}
@@ -284,6 +285,7 @@ class _Player:
             return
         if raw is not None:
             hide_named_secret(raw)
+            raw = without_input(raw)
             text = _display(self._received[0]) if self._received else raw.decode("utf-8", "replace")
             raise _MismatchError(line, "an extra frame arrived after the last one", "", text)
 
@@ -291,6 +293,7 @@ class _Player:
 def _parse_line(raw: bytes) -> Iterator[_Message]:
     """Yield the messages in a line, or none if it is blank."""
     hide_named_secret(raw)
+    raw = without_input(raw)  # as in the trace
     if text := raw.decode("utf-8", "replace").strip():
         frame = _object(raw)
         for item in [None] if frame is None else _split_results(frame):

@@ -70,6 +70,17 @@ class LocalTarget:
         self._sudo = SudoAuthLock()
         self._sudo_source: PasswordSource | None = None
 
+    async def connect_unix(self, path: str, protocol: asyncio.Protocol) -> None:
+        """See :class:`UnixForwardingTarget`."""
+        from preflight.targets.posix.unix_socket import socket_failure
+
+        try:
+            await asyncio.get_running_loop().create_unix_connection(lambda: protocol, path)
+        except OSError as exc:
+            is_refused = isinstance(exc, ConnectionRefusedError)
+            cause = "nothing listens on it: is the service running?" if is_refused else str(exc)
+            raise await socket_failure(self, path, cause) from exc
+
     def ask_for_sudo_with(self, source: PasswordSource) -> None:
         """See :class:`UsesSudo`."""
         self._sudo_source = source

@@ -213,6 +213,14 @@ class SshTarget:
             raise TargetError(f"{self.name} is not connected")
         await connect_tcp(await self._connections.main(), host, port, protocol)
 
+    async def connect_unix(self, path: str, protocol: asyncio.Protocol) -> None:
+        """Connect to a Unix socket; see :class:`UnixForwardingTarget`."""
+        from preflight.targets.ssh.direct_tcp import connect_unix
+
+        if self._connections is None:
+            raise TargetError(f"{self.name} is not connected")
+        await connect_unix(await self._connections.main(), self, path, protocol)
+
     def session(self) -> MachineSession:
         """Return the session. Raises :class:`TargetError` if the target is not connected."""
         if self._session is None:

@@ -1,0 +1,133 @@
+"""``stdin`` and ``env`` of a plugin's ``run_command``."""
+
+import signal
+from base64 import b64encode
+
+import psutil
+import pytest
+
+from preflight.plugins.command_input import without_input
+from preflight_sdk import CheckResult, Context, Handle, HandleError, RunResult
+from preflight_sdk.testing import POSIX, FakeTarget, Harness
+from tests.e2e.ssh.test_forward import LOCAL, results, statuses, write
+from tests.support.command import RunningCommand, gone, preflight
+from tests.support.fleet import inventory
+from tests.support.waiting import wait_until
+from tests.support.windows.machine import Machine
+from tests.support.windows.targets import windows_sshd
+
+SECRET = "tiger-lily-42"
+# The secret is put together at run time, since a bundle and a review hold the plugin's source.
+USE = """
+    import hashlib
+    secret = "tiger-" + "lily-42"
+    value = secret + " '$(x)\\n\\u00e4"
+    for data in (secret.encode(), bytes(range(256)) * 4000):
+        for stream in (False, True):
+            script = '{ cat; printf %s "$WORD"; } | sha256sum'
+            found = handle.run_command(script, stdin=data, env={"WORD": value}, stream=stream)
+            assert found.stdout[:64] == hashlib.sha256(data + value.encode()).hexdigest()
+    assert handle.run_command('cat; printf %s "$WORD"').stdout == ""
+    open("done", "w").close()
+"""
+
+
+@pytest.fixture(params=["local", "ssh"])
+def hosts(request, servers):
+    return LOCAL if request.param == "local" else inventory(servers.get(), ["a"])
+
+
+def test_input_arrives_is_not_recorded_and_replays(tmp_path, hosts):
+    write(tmp_path, hosts, USE, 1)
+    assert statuses(found := results(tmp_path, "--trace-wire", "trace")) == ["ok"], found
+    assert '"stdin":"******","env":{"WORD":"******"}' in (tmp_path / "trace").read_text()
+    for file in filter(lambda path: path.is_file(), tmp_path.rglob("*")):
+        assert SECRET.encode() not in file.read_bytes(), file
+        assert b64encode(SECRET.encode()) not in file.read_bytes(), file
+    replayed = preflight(tmp_path, "plugin", "replay", "trace", "--plugin", "client")
+    assert replayed.code == 0, replayed
+
+
+@pytest.mark.tier("full")
+def test_bundle(tmp_path):
+    write(tmp_path, LOCAL, USE.replace('"done"', f"'{tmp_path}/done'"), 1)
+    assert preflight(tmp_path, "stage", "site.yml").code == 0
+    (bundle,) = tmp_path.rglob("*.zip")
+    assert preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "a").code == 0
+    assert (tmp_path / "done").exists()
+
+
+@pytest.mark.tier("full")
+def test_windows(tmp_path):
+    body = """
+        script = "[Console]::In.ReadToEnd() + $env:WORD"
+        found = handle.run_command(script, stdin="one ", env={"WORD": "'two'"})
+        assert found.stdout.strip() == "one 'two'", found
+    """
+    (tmp_path / "machine").mkdir()
+    with windows_sshd(Machine(tmp_path / "machine")) as server:
+        write(tmp_path, inventory(server, ["a"]), body, 1)
+        assert statuses(found := results(tmp_path)) == ["ok"], found
+
+
+def test_cancel_ends_a_command_that_reads_its_input(tmp_path, folder, hosts):
+    script = f"read -r line; echo $$ >{folder}/pid; while read -r line; do sleep 60; done"
+    call = f"handle.run_command({script!r}, stdin='{SECRET}\\n' * 99999, env={{'A': '{SECRET}'}})"
+    write(tmp_path, hosts, call, 1)
+    pid = folder / "pid"
+    with RunningCommand(tmp_path, ["check", "site.yml"]) as command:
+        wait_until(lambda: pid.exists() and pid.read_text())
+        for process in psutil.process_iter(["cmdline"]):
+            assert SECRET not in " ".join(process.info["cmdline"] or ())
+        command.send(signal.SIGINT)
+        assert command.end().code == 130
+    wait_until(lambda: gone([int(pid.read_text())]))
+
+
+def test_host_refuses_input_that_it_cannot_pass_on(tmp_path):
+    body = """
+        env = {1: {"A B": "x"}, 2: {"A": "\\0"}, 3: {"A": "x"}}[port]
+        handle._request("run_command", {"script": f"touch {os.getcwd()}/ran", "env": env}, None)
+    """
+    plugin = write(tmp_path, LOCAL, body, 1, 2, 3)
+    old = "from preflight_sdk import protocol; protocol.EXTENSIONS = ()\nimport os,"
+    plugin.write_text(plugin.read_text().replace("import os,", old))
+    name, nul, inactive = results(tmp_path)
+    assert "not a valid variable name" in name
+    assert "contains a NUL" in nul
+    assert "list preflight-tui/input in" in inactive
+    assert not (tmp_path / "ran").exists()
+
+
+@pytest.mark.parametrize("given", [{"stdin": "x"}, {"env": {"A": "x"}}])
+def test_sdk_sends_nothing_to_a_host_without_the_capability(given):
+    with pytest.raises(HandleError, match="need a host with preflight-tui/input"):
+        Handle(None, Context(), POSIX).run_command("cat", **given)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        b'stray{"id":1,"method":"run_command","params":{"stdin":"hunter2"}}',
+        b'{"id":1,"params":{"env": {"A":"hunter2',
+        b'{"id":1,"method":"run_command","params":{"env":["A=hunter2"]}}',
+    ],
+)
+def test_malformed_frame_hides_its_input(line):
+    assert b"hunter2" not in without_input(line)
+
+
+def test_other_frames_keep_members_of_the_same_name():
+    line = b'{"id": 1, "result": {"data": {"env": "production"}}}'
+    assert without_input(line) == line
+
+
+def test_harness_records_the_input():
+    class Plugin:
+        def check(self, ctx, args, handle):
+            return CheckResult(handle.run_command("chpasswd", stdin="a:b", env={"A": "1"}).ok)
+
+    target = FakeTarget()
+    target.on_run("chpasswd", RunResult())
+    (op,) = Harness(Plugin, target).check().ops
+    assert (op.stdin, op.env) == (b"a:b", {"A": "1"})
