@@ -24,12 +24,14 @@ from preflight.events.masking.excerpts import excerpt
 from preflight.events.masking.forms import MIN_SECRET_CHARS
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.nested import as_dict, as_list
+from preflight.plugins.command_input import without_input
 from preflight.plugins.extensions import (
     BECOME,
     DEVICE,
     EXTENSIONS,
     HANDLE_OPERATIONS,
     MASKING,
+    require_extension,
 )
 from preflight.plugins.protocol import DeviceInfo, is_int
 from preflight.plugins.rpc.messages import escape_line_ends
@@ -192,7 +194,7 @@ class Conversation:
         self.abandoned: set[object] = set()  # operations that the plugin has cancelled
         self.progress: list[Frame] = []
         self.task_progress: list[Frame] = []
-        self._may_mask = False
+        self._capabilities: list[str] = []  # the plugin's
         self.mask_mistake = ""
         self._masked: set[str] = set()
         self._output: deque[str] = deque(maxlen=_KEPT_LINES)
@@ -340,12 +342,31 @@ class Conversation:
         if self.rejects_operations and not is_cleanup(op):
             self.send_error(op, -32000, "its call was cancelled")
             return
+        if mistake := self._mistake_in(op):
+            self.send_error(op, -32602, f"{op['method']}: {mistake}")
+            return
         self.served.append(signature(op))
         try:
             result = self._target.perform(str(op["method"]), as_dict(op.get("params")))
             self.send({"id": op["id"], "result": result})
         except OperationError as exc:
             self.send_error(op, -32000, str(exc), exc.kind)
+
+    def _mistake_in(self, op: Frame) -> str:
+        """Return why a run would reject a command's input or a socket's path, if it would."""
+        params = as_dict(op.get("params"))
+        member = {
+            "run_command": params.get("stdin") or params.get("env"),
+            "forward": params.get("path"),
+        }
+        if not member.get(str(op["method"])):
+            return ""
+        try:
+            typed = msgspec.convert(params, HANDLE_OPERATIONS[str(op["method"])].params)
+            require_extension(typed, self._capabilities)
+        except ValueError as exc:
+            return str(exc)
+        return ""
 
     def send_error(self, op: Frame, code: int, message: str, kind: str = "") -> None:
         """Answer an operation with an error."""
@@ -357,14 +378,15 @@ class Conversation:
         if not raw.strip():
             return None
         hide_named_secret(raw)
-        self.log.add("<", raw)
+        shown = without_input(raw)
+        self.log.add("<", shown)
         if self._limit and len(raw) > self._limit:
             message = f"a frame of {len(raw)} bytes exceeds the agreed limit of {self._limit}"
             self._record_violation("V2-OV-03", message)
         try:
             value: object = json.loads(raw)
         except (ValueError, RecursionError):
-            self._record_violation("V2-SO-01", f"not JSON: {excerpt(raw, 200)!r}")
+            self._record_violation("V2-SO-01", f"not JSON: {excerpt(shown, 200)!r}")
             return None
         if not isinstance(value, dict):
             self._record_violation("V2-SO-01", f"not a JSON object: {excerpt(raw, 200)!r}")
@@ -397,7 +419,7 @@ class Conversation:
             case "cancel":
                 self.rejects_operations = False
                 self.abandoned.add(id_key(params.get("id")))
-            case "mask" if self._may_mask:
+            case "mask" if MASKING in self._capabilities:
                 self._on_mask(frame, params.get("text"))
             case _ if "id" in frame and frame["method"] not in OPS:
                 self.send_error(frame, -32601, "unknown method")
@@ -448,7 +470,8 @@ class Conversation:
                 frame = {**frame, "result": {**result, "error": error}}
         if method == "initialize" and error_code(frame) is None:
             self._initialized = True
-            self._may_mask = MASKING in as_list(as_dict(frame.get("result")).get("capabilities"))
+            listed = as_list(as_dict(frame.get("result")).get("capabilities"))
+            self._capabilities = [str(name) for name in listed]
         return frame
 
     def _record_violation(self, id: str, message: str) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import shlex
 import subprocess
 from base64 import b64decode, b64encode
@@ -15,6 +16,7 @@ import msgspec
 
 from preflight.errors import PreflightError
 from preflight.events import TargetInfo
+from preflight.plugins.extensions import RunCommandParams
 from preflight.plugins.files import DENIED, NOT_FOUND
 from preflight.plugins.verify.forwarding import FORWARD_METHODS, KitForwards
 from preflight.plugins.verify.script_log import ScriptLog, Writes
@@ -292,7 +294,8 @@ class LocalTarget:
                     data = self._read(_text(params, "path"))
                     return {"data": b64encode(data).decode()}
                 case _:
-                    return self._run(_text(params, "script"))
+                    command = msgspec.convert(params, RunCommandParams)
+                    return self._run(command.script, command.stdin or b"", command.env)
         except PreflightError as exc:
             raise OperationError(exc.message) from exc
         except (OSError, ValueError) as exc:  # a NUL in a path or script is a ValueError
@@ -324,11 +327,14 @@ class LocalTarget:
             )
         return str(completed["stdout"])
 
-    def _run(self, script: str) -> dict[str, object]:
+    def _run(
+        self, script: str, stdin: bytes = b"", env: Mapping[str, str] | None = None
+    ) -> dict[str, object]:
         try:
             completed = subprocess.run(
                 ["sh", "-c", script],
-                stdin=subprocess.DEVNULL,
+                input=stdin,
+                env={**os.environ, **(env or {})},
                 capture_output=True,
                 timeout=SCRIPT_TIMEOUT_S,
                 check=False,
