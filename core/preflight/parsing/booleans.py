@@ -7,6 +7,8 @@ _TRUE = """
 _FALSE = """
     false falsch faux falso onwaar falskt falsk usann epätosi fałsz nepravda hamis yanliş ложь
 """
+_WORDS_FOR_YES = ("yes", "ja", "oui", "si", "sí", "sì", "sim", "tak", "да", "x", "1")
+FOREIGN_WORDS_FOR_NO = ("nein", "non", "nee", "nej", "nei", "nie", "não", "нет")
 _BOOLEANS: dict[str, bool] = {
     **dict.fromkeys(_TRUE.split(), True),
     **dict.fromkeys(_FALSE.split(), False),
@@ -16,3 +18,11 @@ _BOOLEANS: dict[str, bool] = {
 def parse_boolean(text: str) -> bool | None:
     """Return the boolean that ``text`` spells in any of these languages, or ``None``."""
     return _BOOLEANS.get(text.strip().lower())
+
+
+def parse_answer(text: str) -> bool | None:
+    """Like :func:`parse_boolean`, but also read what people type for yes and no."""
+    word = text.strip().lower()
+    if word in _WORDS_FOR_YES:
+        return True
+    return False if word in (*FOREIGN_WORDS_FOR_NO, "no", "0") else parse_boolean(word)

@@ -35,7 +35,7 @@ EXEMPT_IN_HOST = frozenset(
         "sudo_password",  # likewise
         *("known_hosts_file", "project_known_hosts", "ca_file"),  # they differ between controllers
         *("vars", "groups"),  # they take effect through templates
-        *("platform", "mac", "timeout"),  # they do not affect a task
+        *("platform", "mac", "timeout", "out_of_service"),  # they do not affect a task
     }
 )
 

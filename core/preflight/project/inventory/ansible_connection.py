@@ -10,7 +10,7 @@ from functools import partial
 from preflight.errors import ConfigError, Problem
 from preflight.parsing.ansible_vault import encrypted_message, is_encrypted
 from preflight.parsing.nested import texts_in
-from preflight.project.inventory.hosts import MAC_NAME
+from preflight.project.inventory.hosts import MAC_NAME, OUT_OF_SERVICE
 from preflight.project.inventory.variable_files import Layer, Locate
 from preflight.project.untemplated import as_reference
 from preflight.system.patterns import lazy_pattern
@@ -104,6 +104,19 @@ class AnsibleLogin:
             self.fields["mac"] = str(self._vars[mac] or "")
         if platform := _PLATFORM.fullmatch(str(self._vars.get("platform"))):
             self.fields["platform"] = {"os": platform[1], "arch": platform[2]}
+        if mark := self._vars.get(OUT_OF_SERVICE):
+            self._read_service_mark(mark)
+
+    def _read_service_mark(self, mark: object) -> None:
+        """A template that stayed text would count as a reason, even if it stands for false."""
+        locate = self.locations[OUT_OF_SERVICE] = self._variable_locator(OUT_OF_SERVICE)
+        try:
+            is_text = isinstance(mark, str)
+            self.fields[OUT_OF_SERVICE] = (
+                self._fill(mark, iter(range(_MAX_LOOKUPS))) if is_text else mark
+            )
+        except LookupError as exc:
+            raise ConfigError([locate(f"{OUT_OF_SERVICE}: {exc}; write its value")]) from None
 
     def _read_settings(self, settings: Mapping[str, Sequence[str]]) -> None:
         for field, names in settings.items():
@@ -182,7 +195,9 @@ class AnsibleLogin:
         return _LOOKUP.sub(variable, text)
 
     def _locator(self, name: str) -> Locate:
-        key = _PREFIX + name
+        return self._variable_locator(_PREFIX + name)
+
+    def _variable_locator(self, key: str) -> Locate:
         layer = next((layer for layer in reversed(self._layers) if key in layer.values), None)
         return layer.locations.get(key, self._fallback) if layer else self._fallback
 

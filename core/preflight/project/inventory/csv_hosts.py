@@ -22,11 +22,11 @@ from typing import NamedTuple
 import msgspec
 
 from preflight.errors import ConfigError, Problem
-from preflight.parsing.booleans import parse_boolean
+from preflight.parsing.booleans import FOREIGN_WORDS_FOR_NO, parse_answer, parse_boolean
 from preflight.parsing.source import read_text, scalar
 from preflight.parsing.text_file import paste_error_hint
 from preflight.project.inventory.ansible_connection import field_of, lost_setting
-from preflight.project.inventory.hosts import MAC_NAME, HostEntry, LoginCell
+from preflight.project.inventory.hosts import MAC_NAME, OUT_OF_SERVICE, HostEntry, LoginCell
 from preflight.project.schema import Violation, convert, violations
 from preflight.warnings import NamedWarning, Warn
 
@@ -35,7 +35,7 @@ _MAX_PROBLEMS = 100  # explaining a row is slow, and in the wrong file every row
 _FIELDS = {
     name for name in HostEntry.__struct_fields__ if name not in ("vars", "mac", "placeholder")
 }
-_BOOLEAN_FIELDS = ("https", "ssh_config")
+_BOOLEAN_FIELDS = ("https", "ssh_config", OUT_OF_SERVICE)
 _LIST_FIELDS = ("groups", "host_key_algorithms")
 _LOWERCASE_FIELDS = ("transport", "host_key_policy", "auth")  # spreadsheets capitalise cells
 _PLATFORM_SEPARATOR = re.compile(r"\s*/\s*|\s+")
@@ -60,8 +60,6 @@ _LOGIN_HEADINGS = {
         r"(ssh|login|remote|admin)?(user|login|(user)?account|benutzer|utilisateur)(name)?"
     ),
 }
-_WORDS_FOR_YES = ("yes", "ja", "oui", "si", "sí", "sì", "sim", "tak", "да", "x", "1")
-_WORDS_FOR_NO = ("nein", "non", "nee", "nej", "nei", "nie", "não", "нет")
 
 
 class _Row(NamedTuple):
@@ -196,10 +194,13 @@ class HostTable:
             if all(parse_boolean(cell) is not None for cell in cells):
                 for row, cell in zip(rows, cells, strict=True):
                     row.cells[column] = "true" if parse_boolean(cell) else "false"
+            elif column == OUT_OF_SERVICE:
+                continue  # the field understands every word for no
             elif cell := next(filter(_misread_hint, cells), ""):  # one warning for each column
                 message = f"{column}: {cell!r} is a string, {_misread_hint(cell)}"
                 warning = Warn.MISREAD_VALUE.saying(message, is_advisory=True)
-                if all(map(_is_yes_or_no, cells)):  # in any other column, the word may be meant
+                # In a column with other words, this one may be meant.
+                if None not in map(parse_answer, cells):
                     warning = warning.concerning(None, [column], cell)
                 self._warn(warning, rows[cells.index(cell)].line)
 
@@ -256,15 +257,10 @@ def _totals_label(row: _Row) -> str:
     return next(filter(_TOTALS_LABEL.fullmatch, candidates), "")
 
 
-def _is_yes_or_no(cell: str) -> bool:
-    words = (*_WORDS_FOR_YES, *_WORDS_FOR_NO, "no", "0")
-    return parse_boolean(cell) is not None or cell.lower() in words
-
-
 def _misread_hint(cell: str) -> str:
     """Return a hint if a cell stays text although it looks like ``false``."""
     word = cell.lower()
-    if word in _WORDS_FOR_NO or (word != "false" and parse_boolean(word) is False):
+    if word in FOREIGN_WORDS_FOR_NO or (word != "false" and parse_boolean(word) is False):
         return "so a condition treats it as true: use only true and false here"
     return ""
 
@@ -280,6 +276,8 @@ def _host_fields(cells: dict[str, str]) -> dict[str, object]:
         system, arch, *_ = [*_PLATFORM_SEPARATOR.split(cells["platform"].lower(), 1), ""]
         fields["platform"] = {"os": system, "arch": arch}
     variables = {name: scalar(cell) for name, cell in cells.items() if name not in fields}
-    # This column is both a host field and a variable.
+    # These two columns are both host fields and variables.
+    if OUT_OF_SERVICE in cells:
+        variables[OUT_OF_SERVICE] = scalar(cells[OUT_OF_SERVICE])
     fields["mac"] = next((cells[name] for name in cells if MAC_NAME.fullmatch(name)), "")
     return {**fields, "vars": variables}

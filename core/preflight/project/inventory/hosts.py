@@ -17,6 +17,7 @@ from typing import Annotated, Literal, NamedTuple, cast
 import msgspec
 from msgspec import UNSET, Meta, UnsetType
 
+from preflight.parsing.booleans import parse_answer
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import Duration, parse_duration
 from preflight.project.untemplated import CREDENTIAL_FIELDS, as_reference
@@ -33,6 +34,8 @@ HOST_PREFIX = "host:"
 """Marks a name in a selector as that of a host rather than a group."""
 MAC_NAME = lazy_pattern(r"mac([ _-]?address)?", re.IGNORECASE)
 """The names of a column or variable that holds a host's MAC address."""
+OUT_OF_SERVICE = "out_of_service"
+"""The field, column or variable with the reason why runs leave a host out."""
 
 _Port = Annotated[int, Meta(ge=1, le=65535, description="a port from 1 to 65535")]
 
@@ -110,6 +113,7 @@ class Host(_HostFields, frozen=True, kw_only=True):
     force a direct connection. ``timeout`` is in seconds. ``template_name`` replaces the name in
     templates. ``sudo_password`` is filled in from a variable by the commands that may need it.
     ``project_known_hosts`` receives new host keys if the usual file cannot be written.
+    ``out_of_service`` is the reason why runs leave the host out, and empty while it is in service.
     """
 
     port: int = 0
@@ -118,6 +122,7 @@ class Host(_HostFields, frozen=True, kw_only=True):
     template_name: str = ""
     sudo_password: str = ""
     project_known_hosts: str = ""
+    out_of_service: str = ""
 
     @property
     def effective_port(self) -> int:
@@ -160,6 +165,7 @@ class HostEntry(_HostFields, frozen=True, kw_only=True, forbid_unknown_fields=Tr
     timeout: Duration | None = None
     jump: object = None
     placeholder: bool = False  # it counts only while the inventory has no other host
+    out_of_service: str | bool | int | None = None
 
 
 class LoginCell(NamedTuple):
@@ -307,8 +313,18 @@ def _direct_host(entry: HostEntry, project_known_hosts: str) -> Host:
         address=entry.address or default_address, port=entry.port or 0, timeout=seconds, jump=None
     )
     fields.update(_credentials(entry))
+    fields[OUT_OF_SERVICE] = _reason_for_absence(entry)
     del fields["placeholder"]
     return Host(**fields, project_known_hosts=project_known_hosts)
+
+
+def _reason_for_absence(entry: HostEntry) -> str:
+    """Return why a host is out of service, on one line, or "" if it is in service."""
+    text = " ".join(str(entry.out_of_service or "").split())
+    answer = parse_answer(text)
+    if answer is None:
+        return text
+    return "no reason given" if answer else ""
 
 
 def _credentials(login: HostEntry | Jump) -> dict[str, str]:
