@@ -51,7 +51,12 @@ def _priority(run: PastRun) -> int:
 def _chosen_targets(run: PastRun, selectors: list[str]) -> list[str]:
     """Resolve ``-t`` to names. A group or a pattern chooses only among the targets of the run."""
     from preflight.errors import ConfigError
-    from preflight.project.inventory.loader import find_project, select, split_selectors
+    from preflight.project.inventory.loader import (
+        find_project,
+        select,
+        split_by_service,
+        split_selectors,
+    )
     from preflight.request import load_request
 
     names = split_selectors(selectors)
@@ -61,9 +66,11 @@ def _chosen_targets(run: PastRun, selectors: list[str]) -> list[str]:
     if request.bundle or in_run.issuperset(names):
         return names
     project = find_project((request.folder or run.folder) / request.playbook)
-    hosts = [host.name for host in select(project, names)]
-    if chosen := [name for name in hosts if name in in_run or name in names]:
+    hosts, left_out = split_by_service(project, names, select(project, names))
+    if chosen := [host.name for host in hosts if host.name in in_run or host.name in names]:
         return chosen
+    if name := next((host.name for host in left_out if host.name in in_run), ""):
+        raise ConfigError(f"{name} is out of service: to retry it anyway, pass -t {name}")
     raise ConfigError(f"-t {','.join(names)} matches none of the targets of run {run.run_id}")
 
 

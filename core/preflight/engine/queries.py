@@ -33,7 +33,7 @@ from preflight.project.actions import Remotes, builtin_actions, find_action, pro
 from preflight.project.actions.lock import pins
 from preflight.project.actions.remote import locate
 from preflight.project.inventory.hosts import Host
-from preflight.project.inventory.loader import Project, find_project, merge_vars, select
+from preflight.project.inventory.loader import Project, find_project, merge_vars, select_in_service
 from preflight.project.playbook.loader import load_action
 from preflight.project.playbook.raw import RawAction
 from preflight.project.root import project_folder
@@ -224,14 +224,20 @@ def describe_route(host: Host) -> list[str]:
     return [*proxy, *(f"{hop.username}@{hop}" for hop in route)]
 
 
-def resolve_hosts(project: Project, selectors: Sequence[str], ask: Ask = no_prompt) -> list[Host]:
-    """Return the selected hosts with their login secrets decrypted.
+def resolve_hosts(
+    project: Project,
+    selectors: Sequence[str],
+    ask: Ask = no_prompt,
+    warn: Callable[[NamedWarning], None] = lambda _warning: None,
+) -> list[Host]:
+    """Return the selected hosts that are in service, with their login secrets decrypted.
 
     ``ask`` prompts for the identity's passphrase. Raises :class:`ConfigError`, or
     :class:`PreflightError` for a secret.
     """
     vault = Vault(project.secrets, project.folder, ask=ask, identity=pop_identity_variable())
-    return [resolve_credentials(host, vault.find) for host in select(project, selectors)]
+    selected = select_in_service(project, selectors, warn)
+    return [resolve_credentials(host, vault.find) for host in selected]
 
 
 def resolve_hosts_for_sudo(
@@ -246,6 +252,7 @@ def resolve_hosts_for_sudo(
     vault = Vault(
         project.secrets, project.folder, ask=ask, variables=secret_vars, identity=identity
     )
-    hosts = [resolve_credentials(host, vault.find) for host in select(project, selectors)]
+    selected = select_in_service(project, selectors, warn)
+    hosts = [resolve_credentials(host, vault.find) for host in selected]
     passwords, overrides = SudoPasswords(vault.find, warn), secret_overrides(secret_vars or ())
     return [passwords.add_to_host(host, merge_vars(project, host, {}, overrides)) for host in hosts]

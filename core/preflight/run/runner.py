@@ -160,8 +160,8 @@ class Runner:
         code = self._exit_code()
         # The status ignores allow_offline: a later rollout reads only runs that were not ok.
         status = _STATUSES.get(code, "failed")
-        if self._options.allow_offline and self._fails_only_for_offline_targets():
-            code = EXIT_OK
+        if self._options.allow_offline:
+            code = self._exit_code(without=self._excused_targets())
         self._emit_finished(status, code, time.monotonic() - start)
         return code
 
@@ -221,9 +221,10 @@ class Runner:
                 self._context.control.cancel("", "fail_fast")
             return status
 
-    def _fails_only_for_offline_targets(self) -> bool:
+    def _excused_targets(self) -> set[str]:
+        """Return the targets that never answered, unless the run has reached no target at all."""
         offline = {name for name, run in self._runs.items() if run.report.never_answered}
-        return len(offline) < len(self._runs) and self._exit_code(without=offline) == EXIT_OK
+        return offline if len(offline) < len(self._runs) else set()
 
     def _exit_code(self, without: Collection[str] = ()) -> int:
         counts = self._counts()

@@ -371,6 +371,18 @@ def bundle_usage_error(args: Namespace) -> str:
     return ""
 
 
+def add_allow_offline_flag(parser: ArgumentParser) -> None:
+    """Add ``--allow-offline``, for scheduled checks and applies."""
+    parser.add_argument(
+        "--allow-offline",
+        action="store_true",
+        help="take the exit code from the targets that answered, if any did",
+        group=Group.LIMITS,
+        position=2,
+        lifts_safeguard=True,
+    )
+
+
 def add_state_flag(parser: ArgumentParser) -> None:
     """Add ``--state-file``."""
     parser.add_argument(

@@ -8,7 +8,7 @@ A project needs no ``preflight.yml``. Without an inventory, its only target is t
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -33,6 +33,7 @@ from preflight.project.untemplated import literal_templates
 from preflight.project.variables import merge_into, parse_override, value_at
 from preflight.project.warning_names import unknown_warning
 from preflight.project.watch import WatchConfig, without_addresses
+from preflight.system.listing import first_few
 from preflight.templating.inventory import Answers
 from preflight.warnings import Level, NamedWarning, Warn, WarningPolicy
 
@@ -266,6 +267,42 @@ def select(project: Project, selectors: Sequence[str], *, allow_empty: bool = Fa
     if not chosen and not allow_empty:
         raise ConfigError(f"-t {','.join(names)} excludes every target that it selects")
     return chosen
+
+
+def split_by_service(
+    project: Project, selectors: Sequence[str], hosts: Sequence[Host]
+) -> tuple[list[Host], list[Host]]:
+    """Split the selected ``hosts`` into those to work on, and those left out as out of service.
+
+    Only a selector that is a host's exact name overrides its mark, and no group or pattern does.
+    """
+    named = {
+        candidate
+        for name in split_selectors(selectors)
+        if name != "all" and name not in project.groups
+        for candidate in (name, name.removeprefix(HOST_PREFIX))
+    }
+    left_out = {host.name: host for host in hosts if host.out_of_service and host.name not in named}
+    return [host for host in hosts if host.name not in left_out], list(left_out.values())
+
+
+def service_warnings(left_out: Sequence[Host], *, is_everyone: bool) -> list[NamedWarning]:
+    """Return the one line that mentions the hosts that are out of service, if there are any."""
+    if not left_out:
+        return []
+    hosts = first_few([f"{host.name} ({host.out_of_service})" for host in left_out])
+    lead = "nothing to do, as every selected target is" if is_everyone else "left out, as"
+    return [Warn.TARGET_LEFT_OUT.saying(f"{lead} out of service: {hosts}", is_advisory=True)]
+
+
+def select_in_service(
+    project: Project, selectors: Sequence[str], warn: Callable[[NamedWarning], None]
+) -> list[Host]:
+    """Like :func:`select`, for a command that contacts the hosts. The result may be empty."""
+    hosts, left_out = split_by_service(project, selectors, select(project, selectors))
+    for warning in service_warnings(left_out, is_everyone=not hosts):
+        warn(warning)
+    return hosts
 
 
 def parse_selection(project: Project, names: Sequence[str]) -> Selection:

@@ -168,6 +168,7 @@ class _Loader:
             default_sources=self._role_files.default_sources,
             role_warnings=self._role_files.warnings,
             action_plugins={ref: file.plugins for ref, file in self._actions.items()},
+            is_one_off=as_dict(document).get("one_off") is True,
             has_become=has_become,
             declines_become=any(each is False for each in self._become),
         )

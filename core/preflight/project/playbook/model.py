@@ -485,6 +485,7 @@ class Playbook(msgspec.Struct, frozen=True, kw_only=True):
     that invalid tasks, which are left out, would register. ``role_sources`` are the files with the
     variables of its actions, and ``role_warnings`` are about those. ``has_become`` says whether
     one of its files sets ``become`` for all its tasks; a bundle does not record that.
+    ``is_one_off`` is the playbook's own ``one_off``, and never that of an import.
     """
 
     name: str
@@ -502,6 +503,7 @@ class Playbook(msgspec.Struct, frozen=True, kw_only=True):
     default_sources: list[Source] = []  # the role_sources that hold defaults
     role_warnings: list[NamedWarning] = []
     action_plugins: dict[str, Mapping[str, str]] = {}  # the ``plugins`` of each action, by its ref
+    is_one_off: bool = False
     has_become: bool | None = None
     declines_become: bool = False  # one of its files says ``become: false``
 

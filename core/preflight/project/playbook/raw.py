@@ -54,6 +54,7 @@ class RawPlaybook(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     name: str = ""
     description: str = ""
     targets: list[str] | str = []
+    one_off: bool = False
     defaults: _Defaults = _Defaults()
     become: bool | dict[str, object] | None = None
     vars: dict[str, object] | None = None
