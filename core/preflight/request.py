@@ -62,7 +62,7 @@ class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     scheduler. ``secret_vars`` maps names to ``@FILE``, or to an empty string to prompt.
     With ``pending_is_4``, a dry run that finds changes exits with code 4. An apply evaluates the
     playbook's health checks, and so does a dry run with ``health``: ``also`` or ``only`` them.
-    With ``allow_offline``, targets that never answer do not make an apply exit with code 1.
+    With ``allow_offline``, targets that never answer do not affect the exit code.
     """
 
     playbook: Path

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
+    add_allow_offline_flag,
     add_bundle_flags,
     add_playbook_flags,
     add_rollout_flags,
@@ -40,14 +41,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         group=Group.REVIEW,
         position=2,
     )
-    parser.add_argument(
-        "--allow-offline",
-        action="store_true",
-        help="exit with 0 if the only trouble is that some targets never answered",
-        group=Group.LIMITS,
-        position=2,
-        lifts_safeguard=True,
-    )
+    add_allow_offline_flag(parser)
     # The console runs the playbook again, as in the run that is recorded in this folder.
     parser.add_argument("--for-run", type=Path, help=SUPPRESS)
     add_rollout_flags(parser)

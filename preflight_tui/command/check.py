@@ -8,6 +8,7 @@ from pathlib import Path
 from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
     RUN_OUTPUTS,
+    add_allow_offline_flag,
     add_bundle_flags,
     add_playbook_flags,
     add_run_flags,
@@ -31,6 +32,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "--exit-code", action="store_true", help="exit with 4 when changes are pending"
     )
+    add_allow_offline_flag(parser)
     add_bundle_flags(parser)
     add_state_flag(parser)
     add_run_flags(parser, outputs=(*RUN_OUTPUTS, "markdown"))

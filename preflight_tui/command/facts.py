@@ -85,14 +85,14 @@ def run(args: Namespace) -> int:
     end_with_console(args.engine_ready_fd)
     project = find_project(Path.cwd())
     selectors, ask = [*args.targets, *args.target], make_prompter(args)
+    warn = partial(print_warning, project.warning_policy)
     if args.for_menu:
-        warn = partial(print_warning, project.warning_policy)
         hosts = resolve_hosts_for_sudo(project, selectors, ask, warn)
         asking = ask_for_apps(project, hosts, partial(_send_log, args))
         with announce_new_keys(args):
             run_until_signal(with_sudo_questions(args, asking))
         return 0
-    hosts = resolve_hosts(project, selectors, ask)
+    hosts = resolve_hosts(project, selectors, ask, warn)
     gathering = gather_facts(
         hosts,
         project.facts,

@@ -82,12 +82,12 @@ def run(args: Namespace) -> int:
     """Copy the files. Return 1 if any could not be copied."""
     project = find_project(Path.cwd())
     ask = make_prompter(args)
+    warn = partial(print_warning, project.warning_policy)
     if args.become:
         secret_vars = sources(args.secret_var)
-        warn = partial(print_warning, project.warning_policy)
         hosts = resolve_hosts_for_sudo(project, args.target, ask, warn, secret_vars)
     else:
-        hosts = resolve_hosts(project, args.target, ask)
+        hosts = resolve_hosts(project, args.target, ask, warn)
     if args.for_viewer:
         _follow_for_viewer(project.folder, hosts[0], args)
         return 0

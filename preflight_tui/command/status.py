@@ -19,7 +19,7 @@ from preflight.errors import EXIT_FAILED, EXIT_OK, EXIT_PENDING, ConfigError
 from preflight.history.findings import Assessment, Uncertainty
 from preflight.history.past_runs import project_runs
 from preflight.plugins.discovery import PluginSearch
-from preflight.project.inventory.loader import find_project, select
+from preflight.project.inventory.loader import find_project, select, split_by_service
 from preflight.status.answers import condition_of, configuration_of
 from preflight.status.state import state_of
 from preflight.status.targets import TargetStatus, fleet_status
@@ -64,7 +64,8 @@ def run(args: Namespace) -> int:
     from preflight.status.assessment import assess  # slow import
 
     project = find_project(Path.cwd())
-    hosts = select(project, [*args.targets, *args.target])
+    selectors = [*args.targets, *args.target]
+    hosts = select(project, selectors)
     targets = fleet_status(project.folder, hosts, project_runs(project.folder))
     plugins = PluginSearch(extra=args.plugin_dir, only_extra=args.plugin_dir_only)
     assessments = run_until_signal(assess(project, targets, plugins))
@@ -84,9 +85,11 @@ def run(args: Namespace) -> int:
         sys.stdout.buffer.write(exposition(project, targets, time.time()))
     else:
         _print_text(targets, time.time())
-    if not args.exit_code or all(map(_is_sound, targets)):
+    in_service = {host.name for host in split_by_service(project, selectors, hosts)[0]}
+    counted = [status for status in targets if status.host.name in in_service]
+    if not args.exit_code or all(map(_is_sound, counted)):
         return EXIT_OK
-    return EXIT_PENDING if any(status.needs_apply for status in targets) else EXIT_FAILED
+    return EXIT_PENDING if any(status.needs_apply for status in counted) else EXIT_FAILED
 
 
 def _show_downtime(args: Namespace) -> int:
@@ -137,7 +140,8 @@ def _print_text(targets: list[TargetStatus], now: float) -> None:
 def _with_unknown_health(targets: list[TargetStatus]) -> list[str]:
     """Return the playbooks whose verdict is unknown on a target that may answer."""
     online = (status for status in targets if status.reachable is not False)
-    verdicts = (health for status in online for health in status.verdicts)
+    in_service = (status for status in online if not status.host.out_of_service)
+    verdicts = (health for status in in_service for health in status.verdicts)
     return sorted({health.playbook for health in verdicts if health.verdict == "unknown"})
 
 
@@ -196,6 +200,7 @@ def _fields(status: TargetStatus) -> dict[str, object]:
         "state": state_of(status),
         "condition": condition_of(status),
         "configuration": configuration_of(status),
+        "out_of_service": status.host.out_of_service or None,
         "groups": status.host.groups,
         "system": status.system or None,
         "reachable": status.reachable,

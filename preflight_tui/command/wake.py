@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from argparse import ArgumentParser, Namespace
+from functools import partial
 from pathlib import Path
 
-from preflight.project.inventory.loader import find_project, select
+from preflight.project.inventory.loader import find_project, select_in_service
 from preflight.wake import DEFAULT_BROADCAST, WakeResult, parse_broadcast, wake
 from preflight_tui.command.shared.flags import add_output_flags, add_targets_argument, checked_by
-from preflight_tui.command.shared.terminal.printing import print_json, print_table
+from preflight_tui.command.shared.terminal.printing import print_json, print_table, print_warning
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -26,7 +27,9 @@ def add_arguments(parser: ArgumentParser) -> None:
 def run(args: Namespace) -> int:
     """Send the packets. Return 1 if any could not be sent."""
     project = find_project(Path.cwd())
-    results = wake(project, select(project, [*args.targets, *args.target]), args.broadcast or "")
+    warn = partial(print_warning, project.warning_policy)
+    hosts = select_in_service(project, [*args.targets, *args.target], warn)
+    results = wake(project, hosts, args.broadcast or "")
     if args.output == "json":
         print_json(results)
     else:

@@ -426,7 +426,9 @@ class Engine:
         review = self._request.review
         if review is None or self._request.retry is not None:
             return []
-        return sorted({name for name, tasks in review.approved.items() if tasks} - self._targets)
+        approved = {name for name, tasks in review.approved.items() if tasks}
+        excused = {host.name for host in self._prepared.out_of_service}
+        return sorted(approved - self._targets - excused)
 
     def _discard_command_with_secret(self) -> None:
         """Erase the stored text of a one-off command if it has a secret. The plans keep it."""
@@ -692,7 +694,7 @@ class Engine:
             timeout=settings.timeout,
             fail_fast=settings.fail_fast,
             exit_code_for_changes=request.pending_is_4,
-            allow_offline=request.allow_offline and not request.dry_run,
+            allow_offline=request.allow_offline,
             cancel_grace=settings.cancel_grace,
             retry_of=request.retry.run_id if request.retry is not None else "",
             plugin_folders=prepared.discovery.listings(last_failure),

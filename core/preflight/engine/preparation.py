@@ -46,6 +46,8 @@ from preflight.project.inventory.loader import (
     Project,
     find_project,
     parse_selection,
+    service_warnings,
+    split_by_service,
     split_selectors,
 )
 from preflight.project.playbook.literal_tags import tag_problems, with_ignored_tags
@@ -111,7 +113,8 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """Everything about a run that can be determined offline.
 
     ``unpacked`` is the temporary folder with a bundle's files. ``single_target`` refers to the
-    original selection, which a retry may have narrowed.
+    original selection, which a retry may have narrowed. ``out_of_service`` has the selected hosts
+    that have no plan because of that mark.
     """
 
     request: Request
@@ -127,6 +130,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     single_target: bool = True
     saves_review: bool = False  # such a check refuses what the review's apply should not do
     retry_warnings: list[NamedWarning] = []  # also those about the command line
+    out_of_service: list[Host] = []
 
     @property
     def settings(self) -> Settings:
@@ -203,6 +207,8 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         The targets that an earlier rollout left unproven go first. Otherwise each attempt with a
         bad change would find them up to date, and break one more.
         """
+        if self.out_of_service and not self.plans:
+            return None
         options, retry = self.request.rollout.over(self.playbook.rollout), self.request.retry
         has_health = any(plan.health_of_apply for plan in self.plans)
         targets = [plan.host.name for plan in self.plans]
@@ -220,12 +226,19 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     def unselected_hosts(self) -> list[Host]:
         """The other hosts of the inventory, except those that ``-t '!NAME'`` excludes by name.
 
-        A halt at one of them still counts: to choose a group says nothing about its cause.
+        A halt at one of them still counts: to choose a group says nothing about its cause. A
+        host that is out of service counts as excluded by name.
         """
         selection = parse_selection(self.project, split_selectors(self.request.targets))
         named = {name.removeprefix(HOST_PREFIX) for name in selection.excluded}
         known = named | {plan.host.name for plan in self.plans}
-        return [host for host in self.project.hosts if host.name not in known]
+        others = (host for host in self.project.hosts if host.name not in known)
+        return [host for host in others if not host.out_of_service]
+
+    def service_warnings(self) -> list[NamedWarning]:
+        """Mention the hosts that are out of service. That is no mistake, so not in ``warnings``."""
+        is_everyone = not self.plans and self.request.retry is None
+        return service_warnings(self.out_of_service, is_everyone=is_everyone)
 
     def halted_at(self) -> list[str]:
         """Return the targets at which a recorded rollout has stopped."""
@@ -375,12 +388,14 @@ def try_prepare(
     *,
     project: Project | None = None,
     fetch_plugin: Remotes | None = None,
+    with_out_of_service: bool = False,
 ) -> tuple[Prepared | None, list[Problem]]:
     """Like :func:`prepare`, but return the partial result together with the problems.
 
     ``remotes`` resolves actions from Git repositories, by default without fetching. The result is
     ``None`` if the project or the playbook cannot be read. ``project`` saves loading it again.
-    ``fetch_plugin`` downloads the Git plugins that the playbook uses.
+    ``fetch_plugin`` downloads the Git plugins that the playbook uses. ``with_out_of_service`` plans
+    for the hosts with that mark too.
     """
     if request.playbook.is_fifo() or request.playbook.is_char_device():
         message = "is not a regular file: save the playbook in its project, which has the inventory"
@@ -422,6 +437,12 @@ def try_prepare(
     if project is not None:
         targets = PlaybookTargets(playbook, project)
         hosts = _attempt(problems, lambda: targets.select(request.targets)) or []
+    single_target = len(hosts) == 1
+    out_of_service: list[Host] = []
+    if not with_out_of_service:
+        retried = [path.partition("/")[0] for path in request.retry.paths] if request.retry else []
+        named = [*request.targets, *(HOST_PREFIX + name for name in retried if name)]
+        hosts, out_of_service = split_by_service(project_or_empty, named, hosts)
     if set(request.tags) == {ALL} and not any(ALL in task.tags for task in playbook.tasks):
         request = msgspec.structs.replace(request, tags=())  # so that it counts as a whole run
     selection = request
@@ -443,7 +464,7 @@ def try_prepare(
 
     retry_warnings: list[NamedWarning] = []
     if request.retry is not None and not problems:
-        narrow = partial(_narrow_to_retry, plans, request.retry)
+        narrow = partial(_narrow_to_retry, plans, request.retry, out_of_service)
         plans, retry_warnings = _attempt(problems, narrow) or ([], [])
 
     vault = Vault(
@@ -460,7 +481,8 @@ def try_prepare(
         discovery=discovery,
         plans=plans,
         vault=vault,
-        single_target=len(hosts) == 1,
+        single_target=single_target,
+        out_of_service=out_of_service,
         retry_warnings=retry_warnings,
     )
     _attempt(problems, partial(prepared.plan_rollout, with_history=False))
@@ -504,7 +526,7 @@ def _plugins_to_fetch(playbook: Playbook, discovery: Discovery) -> list[str]:
 
 
 def _narrow_to_retry(
-    plans: list[TargetPlan], retry: Retry
+    plans: list[TargetPlan], retry: Retry, out_of_service: Iterable[Host]
 ) -> tuple[list[TargetPlan], list[NamedWarning]]:
     """Return what a retry has left to do, and its warnings. Raises :class:`ConfigError`."""
     from preflight.plan.retry import (
@@ -514,7 +536,7 @@ def _narrow_to_retry(
         with_watched_targets,
     )
 
-    selected = {plan.host.name for plan in plans}
+    selected = {plan.host.name for plan in plans} | {host.name for host in out_of_service}
     remaining, warnings = keep_run_targets(plan_retry(plans, retry), selected, retry)
     warnings += renamed_tasks(remaining, retry)
     return with_watched_targets(remaining, plans, retry), warnings

@@ -29,6 +29,7 @@ class Condition(StrEnum):
     ONLINE = "online"  # it answers, and no health check has run
     CLOSED = "closed"  # it is dark because of its screen_hours, and nothing else is wrong
     HEALTHY = "healthy"
+    OUT_OF_SERVICE = "out_of_service"
 
     @property
     def word(self) -> str:
@@ -53,6 +54,7 @@ class Configuration(StrEnum):
     UNCHECKED = "unchecked"
     LOADING = "loading"
     UP_TO_DATE = "up_to_date"
+    LEFT_OUT = "left_out"  # it is out of service
 
     @property
     def needs_apply(self) -> bool:
@@ -74,6 +76,8 @@ class Configuration(StrEnum):
 
 def condition_of(status: TargetStatus) -> Condition:
     """Return what the last contact, health checks and apps say of a target."""
+    if status.host.out_of_service:
+        return Condition.OUT_OF_SERVICE
     if status.reachable is False:
         return Condition.OFFLINE if status.contact == "down" else Condition.NO_LOGIN
     health = status.measured_health
@@ -101,6 +105,7 @@ def _needs_check(status: TargetStatus) -> bool:
 _RULES: Sequence[tuple[Configuration, Callable[[TargetStatus], bool]]] = (
     (Configuration.PAUSED, lambda status: status.active_run_waits is not None),
     (Configuration.RUNNING, lambda status: bool(status.active_run)),
+    (Configuration.LEFT_OUT, lambda status: bool(status.host.out_of_service)),
     (Configuration.FAILED, has_failed),
     (Configuration.LOADING, lambda status: status.assessment is None),
     (Configuration.RUNNING, is_watched_by_a_rollout),

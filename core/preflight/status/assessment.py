@@ -32,6 +32,9 @@ A target has nothing pending only if it has a playbook and every task is up to d
 playbooks and state must load, no playbook's latest run was refused, its last login did not fail,
 and no restart is due. The *state* ``up to date`` (``state.py``) also needs contact and health.
 
+A ``one_off`` playbook has no tasks that must be up to date. Only what it has left unfinished
+counts: see ``_Assessor.add_one_off``.
+
 No rule contacts the target, so a change that was made there by hand shows after the next check.
 """
 
@@ -132,11 +135,19 @@ async def assess_against(
                 await assessor.add_playbook(playbook)
             else:
                 assessor.add_problem(playbook.name, playbook.problem)
+        one_offs = playbooks.one_offs_run_on(status.host.name, ledger)
+        for playbook in one_offs:
+            assessor.add_one_off(playbook)
         if status.contact == "no_login":
             assessor.add(Uncertainty(Cause.NO_LOGIN, at=sighting.checked_at, detail=sighting.error))
         if task := history.restart_cause:
             assessor.add(Uncertainty(Cause.RESTART, at=history.restart_at, detail=task))
         superseded = await superseded_health(status.host.name, history, loaded)
+        # Nothing repeats the health checks of a one-off playbook, so only a failure still counts.
+        for playbook in one_offs:
+            health = history.health.get(playbook.name)
+            if health is not None and health.verdict != "unhealthy":
+                superseded = [*superseded, playbook.name]
         assessment = replace(
             assessor.result(), superseded_health=superseded, folder=str(project.folder)
         )
@@ -504,6 +515,29 @@ class _Assessor:
         self._add_new_health_check(playbook.name, plan)
         return verdicts
 
+    def add_one_off(self, playbook: LoadedPlaybook) -> None:
+        """Add the failures of a one-off playbook, and the tasks that it owes, such as restarts.
+
+        A failure lasts until its task runs again, even if the task has been edited since.
+        """
+        name, plan = playbook.name, playbook.plans[self._target]
+        attempt, state = self._ledger.attempts[name], self._state(playbook)
+        owed, due_items = owed_tasks(state, playbook.handlers), owed_items(state, playbook.handlers)
+        known = len(self._pending), len(self._uncertainties)
+        for spec in plan.tasks:
+            entry = self._latest.get((name, spec.key))
+            found = _recorded_verdict(entry).uncertainty if entry else None
+            if entry and found and (found.is_failure or found.cause is Cause.CANCELLED):
+                self.add(replace(found, playbook=name)).tasks[spec.key] = entry.name
+            if spec.key in owed or due_items[spec.key]:
+                task = PendingTask(name, spec.key, entry.name if entry else spec.name)
+                self._pending[name, spec.key] = task
+        if attempt.is_unfinished_apply and attempt.run_id not in self._live:
+            self.add(replace(_because(Cause.DIED, attempt), playbook=name))
+        self._add_refusal(name, attempt)
+        if (len(self._pending), len(self._uncertainties)) != known:
+            self._playbooks[name] = attempt.at
+
     def _add_latest_run(self, playbook: str, attempt: Attempt, oldest: Evidence | None) -> None:
         """Record how the playbook's latest run went. ``oldest`` is its tasks' oldest evidence."""
         if attempt.status == "not_started":
@@ -516,6 +550,9 @@ class _Assessor:
             run_ids = (entry.run_id for entry in self._ledger.evidence.values())
             has_reached_target = attempt.run_id in run_ids
             self._in_rollout[playbook] = has_reached_target
+        self._add_refusal(playbook, attempt)
+
+    def _add_refusal(self, playbook: str, attempt: Attempt) -> None:
         if attempt.status == "refused":
             detail = _REFUSALS.get(attempt.reason, "cannot run here")
             self.add(replace(_because(Cause.REFUSED, attempt), playbook=playbook, detail=detail))

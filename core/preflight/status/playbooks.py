@@ -4,7 +4,7 @@ A playbook is *meant for* a target if the target must match the playbook to be u
 ``status`` assesses those playbooks, and ``watch`` checks them. A playbook with ``targets`` lists
 its targets itself. A playbook without ``targets`` is meant for the targets that the operator has
 run it on, so the answer comes from each target's history. :data:`_REASONS_TO_BE_MEANT` has the
-rules.
+rules. A ``one_off`` playbook, such as a repair, is meant for no target.
 """
 
 from __future__ import annotations
@@ -44,6 +44,7 @@ class LoadedPlaybook:
         playbook = prepared.playbook
         self.name = name
         self.prepared = prepared
+        self.is_one_off = playbook.is_one_off
         self.digests = digests
         self.plans = {plan.host.name: plan for plan in prepared.plans}
         self.bases = basis_digests(prepared, digests)
@@ -94,6 +95,7 @@ class BrokenPlaybook(NamedTuple):
     problem: Problem
     targets: Collection[str] | None = None
     prepared: Prepared | None = None
+    is_one_off: bool = False
 
 
 class _Past(NamedTuple):
@@ -164,6 +166,11 @@ class Playbooks:
             return self._select(target, [*used, *status.applied_to_groups], ledger)
         return meant
 
+    def one_offs_run_on(self, target: str, ledger: Ledger) -> list[LoadedPlaybook]:
+        """Return the ``one_off`` playbooks that may have left something unfinished on a target."""
+        playbooks = map(self.load, self.allowing(target, [*ledger.attempts]))
+        return [each for each in playbooks if isinstance(each, LoadedPlaybook) and each.is_one_off]
+
     def allowing(self, target: str, names: Sequence[str]) -> list[str]:
         """Return those of ``names`` whose ``targets`` do not leave a target out."""
         return [name for name in names if _allows(self.load(name), target)]
@@ -171,6 +178,7 @@ class Playbooks:
     def possible_for(self, target: str) -> list[str]:
         """Return the playbooks that would do something on a target, apart from imported ones."""
         found = [playbook for playbook in map(self.load, self._found) if playbook is not None]
+        found = [playbook for playbook in found if not playbook.is_one_off]
         loaded = [playbook for playbook in found if isinstance(playbook, LoadedPlaybook)]
         imported = {file for playbook in loaded for file in playbook.imported_files}
         idle = {
@@ -200,12 +208,14 @@ class Playbooks:
         loaded: list[LoadedPlaybook] = []
         for name in self.allowing(target, [*dict.fromkeys([*used, *self._found])]):
             playbook = self.load(name)
+            if playbook is None or playbook.is_one_off:
+                continue
             if isinstance(playbook, BrokenPlaybook):
                 # A broken playbook counts if its ``targets`` allow the target, or if it has run
                 # there.
                 if playbook.targets is not None or name in used:
                     broken.append(playbook)
-            elif playbook and any(rule(playbook, past) for rule in _REASONS_TO_BE_MEANT):
+            elif any(rule(playbook, past) for rule in _REASONS_TO_BE_MEANT):
                 loaded.append(playbook)
         # An import may need its importer's variables, so it counts alone only if it was run alone.
         imported = {file for playbook in loaded for file in playbook.imported_files}
@@ -232,7 +242,7 @@ def _load(
         return None
     try:
         request = adjust(Request(playbook=path, plugins=plugins))
-        prepared, problems = try_prepare(request, project=project)
+        prepared, problems = try_prepare(request, project=project, with_out_of_service=True)
     except ConfigError as exc:
         prepared, problems = None, exc.problems
     if prepared is not None and not problems:
@@ -240,16 +250,17 @@ def _load(
 
     # The playbook has errors. Find out which targets it is for, so that only those report it.
     files = prepared.playbook.files if prepared is not None else []
+    is_one_off = prepared is not None and prepared.playbook.is_one_off
     selectors = files[-1].targets if files else guess_targets(path)
     if prepared and not all(_is_in_a_task(each, prepared.playbook) for each in problems):
         prepared = None
     if not selectors:
-        return BrokenPlaybook(name, problems[0], None, prepared)
+        return BrokenPlaybook(name, problems[0], None, prepared, is_one_off)
     named: set[str] = set()
     for selector in selectors:
         with suppress(ConfigError):
             named.update(host.name for host in select(project, [selector], allow_empty=True))
-    return BrokenPlaybook(name, problems[0], named, prepared)
+    return BrokenPlaybook(name, problems[0], named, prepared, is_one_off)
 
 
 def _is_in_a_task(problem: Problem, playbook: Playbook) -> bool:

@@ -27,6 +27,7 @@ class State(StrEnum):
     UNCHECKED = "unchecked"  # a check would tell
     LOADING = "loading"  # the playbooks have not been read yet
     IN_ORDER = "in_order"
+    OUT_OF_SERVICE = "out_of_service"
 
     @property
     def word(self) -> str:
@@ -61,6 +62,7 @@ def cannot_check(status: TargetStatus) -> bool:
 
 # The first rule that holds gives the state.
 _RULES: Sequence[tuple[State, Callable[[TargetStatus], bool]]] = (
+    (State.OUT_OF_SERVICE, lambda status: bool(status.host.out_of_service)),
     (State.OFFLINE, lambda status: status.contact == "down"),
     (State.NO_LOGIN, lambda status: status.contact == "no_login"),
     (State.UNHEALTHY, lambda status: status.verdict == "unhealthy"),

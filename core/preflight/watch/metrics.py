@@ -55,7 +55,8 @@ def _samples(project: Project, targets: Sequence[TargetStatus], now: float) -> I
         yield "target_restart_due", target, bool(status.history.restart_cause)
         yield "target_seen_timestamp_seconds", target, _seconds(status.sighting.seen_at)
         if not project.watch_problems:
-            yield "target_open", target, project.watch.is_open(host.name, host.groups, now)
+            is_open = project.watch.is_open(host.name, host.groups, now)
+            yield "target_open", target, is_open and not host.out_of_service
         for group in dict.fromkeys(host.groups):
             yield "target_group", {**target, "group": group}, 1
         if (health := status.health) is not None:

@@ -51,7 +51,8 @@ def verdict_of(outcome: Outcome, *, was_up: bool) -> str:
         return f'check "{outcome.failed_check}" failed'
     if outcome.is_display_down:
         return "display absent, off or frozen"
-    if kinds & {"no_login", "unknown"} or outcome.status in ("busy", "not_set_up", "cancelled"):
+    was_not_judged = outcome.status in ("busy", "not_set_up", "cancelled", "out_of_service")
+    if kinds & {"no_login", "unknown"} or was_not_judged:
         return NOT_KNOWN
     if outcome.is_dark:
         return CLOSED

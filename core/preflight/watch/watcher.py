@@ -18,7 +18,7 @@ from preflight.events.types import timestamp
 from preflight.history.target_history import playbook_name
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.hosts import Host
-from preflight.project.inventory.loader import Project, find_project, select
+from preflight.project.inventory.loader import Project, find_project, select, split_by_service
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.watch import Destination
 from preflight.records.run_folders import is_pass, runs_folder
@@ -58,6 +58,7 @@ STATES: Mapping[str, State | None] = {
     "checking": None,
     "closed": None,
     "newer": None,
+    "out_of_service": State.OUT_OF_SERVICE,
 }
 """Each outcome of a pass, in the terms of ``status`` and the home screen."""
 
@@ -260,7 +261,8 @@ class Watcher:
         renew_match_results()
         setup, request = self._setup, self._request
         project, config = setup.project, setup.project.watch
-        hosts = select(project, request.targets)
+        selected = select(project, request.targets)
+        hosts, out_of_service = split_by_service(project, request.targets, selected)
         started_at = time.time()
         opened = [host for host in hosts if config.is_open(host.name, host.groups, started_at)]
         names = [playbook_name(project.folder, path.absolute()) for path in request.playbooks]
@@ -281,13 +283,14 @@ class Watcher:
             return None
 
         now = time.time()
+        outcomes |= {host.name: Outcome("out_of_service") for host in out_of_service}
         observations = {name: each.news for name, each in outcomes.items() if each.news}
         for host in hosts:
             if host.name not in outcomes or not config.is_open(host.name, host.groups, now):
                 outcomes[host.name] = Outcome("closed")
         report = PassReport(
             at=timestamp(now),
-            targets=[_report(host.name, outcomes[host.name]) for host in hosts],
+            targets=[_report(host.name, outcomes[host.name]) for host in selected],
             errors=[*self._errors, *dict.fromkeys(shared.errors)],
             behind=_behind(observations),
         )
@@ -328,7 +331,7 @@ class Watcher:
             elif target.status == "not_set_up":  # whatever was watched there is gone
                 observations[target.name] = Observation()
         observations |= _observe_checkout(report.behind, observations.values())
-        everyone = (*project.hosts, *hosts)
+        everyone = (*(host for host in project.hosts if not host.out_of_service), *hosts)
         watched = {host.name for host in everyone if config.ever_opens(host.name, host.groups)}
         removed = self._state.problems.keys() - watched - {CHECKOUT}
         self._state.record(

@@ -68,7 +68,8 @@ def _jobs(home: Session) -> Iterator[Command]:
     """Yield the jobs of the targets' menu, except those that are listed with a key of their own."""
     match home.app.screen_stack:
         case [*_, TargetsScreen() as screen, _]:  # directly below the palette
-            names, listed = home.marked_names() or [screen.selected], bound_actions(screen)
+            names = home.in_service(home.marked_names() or [screen.selected])
+            listed = bound_actions(screen)
         case _:
             return
     for key, label, job in JOBS:

@@ -46,8 +46,10 @@ def chosen_for(home: Session, playbook: str) -> list[str]:
     """Return the marked or filtered targets that a playbook is for."""
     chosen, report = home.chosen_names(), home.reports.get(playbook)
     if report and report.targets is not None and len(chosen) == len(home.overview.targets):
-        return report.targets  # may include this machine, which need not be in the inventory
-    return among_targets(home, playbook, chosen)
+        # They may include this machine, which need not be in the inventory.
+        return home.in_service(report.targets, is_picked=False)
+    is_picked = bool(home.choices.marked)
+    return among_targets(home, playbook, home.in_service(chosen, is_picked=is_picked))
 
 
 def among_targets(home: Session, playbook: str, names: Sequence[str]) -> list[str]:

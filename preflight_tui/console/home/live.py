@@ -134,6 +134,8 @@ class Live:
 
     def is_open(self, status: TargetStatus) -> bool:
         home, host = self._home, status.host
+        if host.out_of_service:
+            return False
         try:
             return home.overview.project.watch.is_open(host.name, host.groups, home.now())
         except (LookupError, ValueError, OSError):  # a bad period or zone: the project warns of it

@@ -347,6 +347,13 @@ class Session:
         listed = fleet.matching(self.overview.targets, self.choices.query)
         return [status.host.name for status in listed]
 
+    def in_service(self, names: Sequence[str], *, is_picked: bool = True) -> list[str]:
+        """Leave out the machines that are out of service, unless the operator picked just one."""
+        if is_picked and len(names) == 1:
+            return list(names)
+        marked = {host.name for host in self.overview.project.hosts if host.out_of_service}
+        return [name for name in names if name not in marked]
+
     def playbook_label(self, path: str) -> str:
         """Return a playbook's path within the project, for display."""
         return plain(Path(os.path.relpath(path, self.folder)).as_posix())
@@ -363,8 +370,9 @@ class Session:
         selector = ",".join(host_selector(project, name) for name in names)
         shorten = len(names) > 1 and (not by_name or len(selector) > _MAX_SELECTOR_CHARS)
         if shorten:
+            hosts = [host for host in project.hosts if not host.out_of_service]
             for group in ("all", *groups):
-                members = {host.name for host in project.hosts if group in ("all", *host.groups)}
+                members = {host.name for host in hosts if group in ("all", *host.groups)}
                 if members == selected:
                     selector = group
                     break

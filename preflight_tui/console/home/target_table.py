@@ -153,7 +153,7 @@ class TargetTable:
             text, style = column.cell(status, now)
             line.append((fit_width(text, width) + _GAP, style))
         reason, style = self._reason(status, condition, now)
-        if shot and shot.flat_colour and not condition.is_down:
+        if shot and shot.flat_colour and not (condition.is_down or status.host.out_of_service):
             blank = f"blank screen ({fleet.picture_age(shot.taken_at, now)})"
             reason, style = "; ".join(filter(None, [blank, reason])), "warning"
         return [*line, (fit_width(reason, self._reason_width), style)]

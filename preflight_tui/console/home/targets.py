@@ -158,9 +158,12 @@ class TargetsScreen(HomeScreen):
     def _with_selection(self, act: Callable[[Session, list[str]], None]) -> None:
         """Act on the marked targets, or else on the one under the cursor."""
         home = self.home
-        names = home.marked_names() or [self._choose()]
+        selected = home.marked_names() or [self._choose()]
+        names = home.in_service(selected)
         if any(names):
             act(home, names)
+        elif any(selected):
+            home.app.notify("These machines are out of service. To work on one, select it alone.")
         else:
             self.notify("No machine is selected.")
 
@@ -251,7 +254,7 @@ class TargetsScreen(HomeScreen):
 
     def action_contact(self) -> None:
         """Refresh the reachability, facts, apps and health of the chosen targets, and go live."""
-        if names := self.home.chosen_names():
+        if names := self.home.in_service(self.home.chosen_names()):
             self.home.live.refresh(names)
             self.home.assess()  # home watches the playbooks, but not the files that they send
 
@@ -270,7 +273,7 @@ class TargetsScreen(HomeScreen):
 
     def action_wake(self) -> None:
         """Ask, then send Wake-on-LAN to the chosen targets."""
-        home, names = self.home, self.home.chosen_names()
+        home, names = self.home, self.home.in_service(self.home.chosen_names())
         if not names:
             return
         subject = describe_targets(names)

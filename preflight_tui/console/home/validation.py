@@ -83,7 +83,7 @@ def _report(playbook: Path, variables: list[str], executable_location: Path) -> 
         plugins=PluginSearch(beside=executable_location),
     )
     try:
-        prepared, errors = try_prepare(request)
+        prepared, errors = try_prepare(request, with_out_of_service=True)
         if prepared is None:
             return Report(errors=findings(errors))
         errors += all_errors(prepared)

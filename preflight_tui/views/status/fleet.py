@@ -47,6 +47,7 @@ CONDITION_LOOKS = {
     Condition.ONLINE: ("✓", "ok"),
     Condition.CLOSED: ("·", "muted"),
     Condition.HEALTHY: ("✓", "ok"),
+    Condition.OUT_OF_SERVICE: ("·", "muted"),
 }
 """The symbol and the style of each condition."""
 CONFIGURATION_STYLES = {
@@ -61,6 +62,7 @@ CONFIGURATION_STYLES = {
     Configuration.UNCHECKED: "in",
     Configuration.LOADING: "muted",
     Configuration.UP_TO_DATE: "muted",
+    Configuration.LEFT_OUT: "muted",
 }
 
 _CONDITION_RANKS = {each: rank for rank, each in enumerate(Condition)}
@@ -213,6 +215,8 @@ def reasons_for(
     With ``is_brief``, a failure has only its cause, and not its task or health check.
     """
     state, rollouts = state_of(status), (status.assessment or Assessment()).in_rollout
+    if state is State.OUT_OF_SERVICE:
+        return [one_line(status.host.out_of_service)]
     if status.active_run_waits is not None and state is State.PAUSED:
         return [f"the rollout {describe_wait(status.active_run_waits)}"]
     if state is State.RUNNING and status.active_run:

@@ -48,6 +48,8 @@ def cause_lines(status: TargetStatus, now: float) -> list[Parts]:
         if text and not any(text in other or other in text for other in stated):
             lines.append(_fact(name, (text, style), *notes))
 
+    if status.host.out_of_service:
+        return [_fact("reason", (one_line(status.host.out_of_service), "muted"))]
     if status.reachable is False:
         add("cause", status.sighting.error, "error")
     for each in status.uncertainties:

@@ -32,6 +32,8 @@ def verdict_of(status: TargetStatus, shot: Screenshot | None) -> Verdict:
     """Return the machine's problem, or else that of its picture, or else that it works."""
     condition, configuration = condition_of(status), configuration_of(status)
     symbol, style = CONDITION_LOOKS[condition]
+    if condition is Condition.OUT_OF_SERVICE:
+        return Verdict(5, symbol, condition.word, style)
     if condition.is_down:
         return Verdict(0 if status.reachable else 2, symbol, condition.word, style)
     if configuration is Configuration.FAILED:
@@ -65,6 +67,8 @@ def is_old(at: str, now: float, refreshes: int = 1) -> bool:
 
 def overdue_since(status: TargetStatus, now: float) -> str:
     """Return the time of a row's oldest finding that is too old to be called live, if any."""
+    if status.host.out_of_service:  # nothing refreshes it
+        return ""
     patience = 3 if condition_of(status).is_down else 1  # for timeouts and retries
     findings = stale_since(status, now), status.sighting.checked_at
     return min((at for at in findings if is_old(at, now, patience)), default="")

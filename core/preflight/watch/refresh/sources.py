@@ -159,7 +159,7 @@ class Sources:
         statuses = [*self._statuses.values()]
         meant = meant_playbooks(self._library, statuses, ())
         for status in statuses:  # a verdict from the command `health` is on the screen too
-            if judged := [*status.history.health]:
+            if judged := [name for name in status.history.health if self._counts(name, status)]:
                 meant += meant_playbooks(self._library, [status], judged)
         meant.sort(key=lambda each: import_count(each[0]), reverse=True)
         found: dict[str, tuple[Prepared, set[str]]] = {}
@@ -167,6 +167,12 @@ class Sources:
             if playbook.prepared:
                 found.setdefault(playbook.name, (playbook.prepared, set()))[1].update(names)
         return {name: _health_only(*each) for name, each in found.items()}
+
+    def _counts(self, name: str, status: TargetStatus) -> bool:
+        """Return whether a playbook's verdict is shown. That of a one-off is only if it is bad."""
+        playbook = self._library.load(name)
+        is_one_off = playbook is not None and playbook.is_one_off
+        return not is_one_off or status.history.health[name].verdict == "unhealthy"
 
 
 def _with_variables(orders: Orders, request: Request) -> Request:

@@ -22,7 +22,7 @@ from typing import TypeAlias
 
 from msgspec.structs import replace
 
-from preflight.errors import Reason
+from preflight.errors import EXIT_OK, EXIT_PENDING, Reason
 from preflight.events import (
     CancelFinished,
     CancelRequested,
@@ -620,7 +620,8 @@ class TextView:
         behind = len(self._ok_targets & self._held_back_targets)
         targets = replace(event.targets, ok=event.targets.ok - behind)
         held_back = [f"{behind} with a change held back"] if behind else []
-        is_allowed = event.status == "failed" and event.exit_code == 0  # by --allow-offline
+        # Only --allow-offline gives a failed run one of these codes.
+        is_allowed = event.status == "failed" and event.exit_code in (EXIT_OK, EXIT_PENDING)
         self._write_event(
             event,
             ("INCOMPLETE", "cancelled") if is_allowed else (event.status.upper(), status),

@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from importlib.resources import files
+from itertools import groupby
 from typing import NamedTuple
 
 from preflight.events.masking import truncate
@@ -52,9 +53,9 @@ def status_page(project: Project, targets: Sequence[TargetStatus], now: float) -
     body = [f"<small>Page updated {_time(now)}</small>", _notices(machines, now), _totals(machines)]
     if days := strips(project, [status.host for status in targets], int(now)):
         body.append(LEGEND)
-    for tone, heading in _HEADINGS.items():
-        if cards := [_card(machine, screens, days) for machine in machines if machine.tone == tone]:
-            body += [f"<h2>{heading}</h2>", sheet.grid(cards)]
+    for heading, members in groupby(machines, key=_heading):
+        cards = [_card(machine, screens, days) for machine in members]
+        body += [f"<h2>{heading}</h2>", sheet.grid(cards)]
     script = files("preflight_tui.command.shared.formats").joinpath("status_page.js")
     body.append(f"<script>\n{script.read_text(encoding='utf-8')}</script>\n")
     reload = f'<noscript><meta http-equiv="refresh" content="{_RELOAD_AFTER_S}"></noscript>\n'
@@ -65,6 +66,8 @@ def _judge(project: Project, status: TargetStatus, now: float) -> _Machine:
     host, condition, cause = status.host, condition_of(status), _cause(status)
     at = parse_timestamp(fleet.condition_time(status))
     formerly = f"last result: {condition.word}" + (f" ({cause})" if cause else "")
+    if condition is Condition.OUT_OF_SERVICE:
+        return _Machine(status, "quiet", condition.word, host.out_of_service, at)
     if not project.watch_problems and not project.watch.is_open(host.name, host.groups, now):
         return _Machine(status, "quiet", "closed", formerly if condition.is_down else "", at)
     if condition.is_down:
@@ -85,6 +88,10 @@ def _cause(status: TargetStatus) -> str:
     if health.verdict == "unhealthy" and health.failed_check:
         return f'The check "{health.failed_check}" failed: {health.cause}'
     return "" if health.verdict == "healthy" else health.reason
+
+
+def _heading(machine: _Machine) -> str:
+    return "Out of service" if machine.status.host.out_of_service else _HEADINGS[machine.tone]
 
 
 def _urgency(machine: _Machine) -> tuple[int, int]:

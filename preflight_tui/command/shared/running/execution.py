@@ -64,6 +64,7 @@ def run_request(
     validation = TwoStepValidation(partial(show_notice, args))
     prepared = prepare_request(request, args, validation.before_claim, fetch=True)
     warnings = [*warnings, *plain_secret_warnings(getattr(args, "var", []))]
+    warnings += prepared.service_warnings()
     prepared = replace(prepared, retry_warnings=[*prepared.retry_warnings, *warnings])
 
     def on_start(folder: Path) -> None:
