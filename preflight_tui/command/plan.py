@@ -43,6 +43,8 @@ def add_arguments(parser: ArgumentParser) -> None:
 def run(args: Namespace) -> int:
     """Print the plans, grouping targets whose plans are equal."""
     prepared = prepare_request(playbook_request(args), args, param_errors)
+    for warning in prepared.warning_policy.visible(prepared.service_warnings()):
+        show_warning(warning)
     if args.output == "json":
         print_json([_to_json(plan) for plan in prepared.plans])
         return 0

@@ -123,6 +123,8 @@ def _python_version(text: str) -> str:
 def run(args: Namespace) -> int:
     """Write the bundles. Only targets without a declared platform are contacted."""
     prepared = prepare_request(playbook_request(args), args, fetch=True)
+    for warning in prepared.service_warnings():
+        print_warning(prepared.warning_policy, warning)
     prepared.warning_policy.sift(
         narrowed_to_run(prepared, prepared.warnings())
     )  # an error would stop the bundle on site
