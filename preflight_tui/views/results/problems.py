@@ -150,6 +150,7 @@ class Problems:
         self.needs_apply = False  # a retry was refused, or may have no task to run
         self.halts = OpenHalts()
         self.is_checkout_stale = False
+        self.is_run_outdated = False
         self.has_overlap = False
         self.lacks_own_commit = False  # one that was applied from this very checkout
 
@@ -240,6 +241,8 @@ class Problems:
                 self.lacks_own_commit = True
             case Diagnostic(code=Warn.NEWER_COMMIT | Warn.CHECKOUT_OUTDATED):
                 self.is_checkout_stale = True
+            case Diagnostic(code=Warn.RUN_OUTDATED):
+                self.is_run_outdated = True
             case HealthChecked() if event.phase != "before":
                 self._health_checked(event)
             case TargetOpCancelled() if event.how == UNCONFIRMED:

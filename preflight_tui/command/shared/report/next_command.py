@@ -308,6 +308,8 @@ _AFTER_AN_APPLY: Sequence[_Rule] = (
     (lambda run: run.lacks_only_unreviewed_targets, _new_review),
     (lambda run: run.end.status == "ok" and bool(run.halts.notices), _close_halt),
     (lambda run: run.end.status == "ok", _nothing),
+    # The same flags could bring back what was withdrawn, and the error has the right command.
+    (lambda run: run.results.problems.is_run_outdated, _nothing),
     (
         lambda run: run.results.problems.has_overlap,
         lambda run: _same_apply(run, "Next, if yours is the right version"),
