@@ -46,7 +46,7 @@ REQUEST_NAME = "request.json"
 
 _PROGRESS_EVENT = lazy_pattern(
     rb'\{"type":"(run_started|target_started|task_started|task_finished|item_finished'
-    rb'|health_checked|target_judged|wave_changed|rollout_planned|rollout_changed)"'
+    rb'|target_finished|health_checked|target_judged|wave_changed|rollout_planned|rollout_changed)"'
 )
 
 IfBusy = Literal["go", "wait", "leave"]

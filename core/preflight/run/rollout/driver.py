@@ -554,7 +554,11 @@ class Rollout:
         finally:
             member.status = status
             member.health = run.health.get("after", member.health)
-            self._judge.finished(member, status, run.counts)
+            if run.report.is_overlapped and self._settings.is_at_once:
+                # That says nothing about the change, and an emergency notice must reach the others.
+                self._judge.rule(member, State.UNCHANGED, "was changed by another run")
+            else:
+                self._judge.finished(member, status, run.counts)
             self._is_health_current = False
             self._update()
 
