@@ -1,0 +1,220 @@
+"""A plugin has the safeguards of a built-in module: masking, a second check, and interruptions."""
+
+import json
+from collections import Counter
+
+import pytest
+
+from tests.support.command import preflight
+from tests.support.probe_plugin import events, probe, run, write
+
+PIN = "Wren-4417-k"
+STUCK = "CheckResult(True, changes=[Change('volume', '20', '70')])"
+SCHEMA = """
+    params_schema = {"properties": {
+        "pin": {"writeOnly": True},
+        "entry": {"format": "password"},
+        "doors": {"items": {"$ref": "#/$defs/door"}},
+        "level": {"deprecated": True, "description": "write percent\\x1b[2J"},
+    }, "$defs": {"door": {"properties": {"code": {"writeOnly": True}}}}}
+    config_schema = {"properties": {"master": {"writeOnly": True}}}
+"""
+# Remembers in the process which items it has applied.
+SETTINGS = """
+    done = set()
+    def differs(self, args):
+        is_due = args["n"] not in self.done
+        return CheckResult(is_due, changes=[Change(f"n{args['n']}", "off", "on")] * is_due)
+"""
+
+
+@pytest.fixture
+def folder(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    project = tmp_path / "project"
+    project.mkdir()
+    (project / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    return project
+
+
+def task(params, **keys):
+    return {"name": "Probe", "module": "probe", "params": params, **keys}
+
+
+def calls(folder):
+    """Return the method and the params of each call in the trace."""
+    entries = map(json.loads, (folder / "trace").read_text().splitlines())
+    frames = [entry["frame"] for entry in entries if entry.get("dir") == "out"]
+    wanted = ("check", "apply", "check_batch", "apply_batch")
+    return [(it["method"], it["params"]) for it in frames if it.get("method") in wanted]
+
+
+def traced(folder, *args):
+    (folder / "trace").unlink(missing_ok=True)
+    return run(folder, "apply", "--trace-wire", "trace", *args)
+
+
+def assert_nowhere(folder, outcome, *values):
+    files = [it for it in folder.rglob("*") if it.is_file() and it.name != "site.yml"]
+    texts = {path: path.read_text(errors="replace") for path in files}
+    texts["output"] = outcome.out + outcome.err
+    assert [(name, it) for name, text in texts.items() for it in values if it in text] == []
+
+
+def test_secret_params_are_masked_although_the_plugin_starts_late(folder):
+    show = "CheckResult(False, str([args, ctx.config]))"
+    doors = [{"code": 90817263, "room": "east"}]
+    params = {"check": show, "pin": "{{ item }}", "doors": doors, "entry": "x{{ ('k' * 9) }}"}
+    first = {"shell": {"script": "echo 1"}, "register": "first"}
+    loop = task(params, for_each=[PIN, "Lark-9921-q"], when="first.stdout != ''")
+    config = {"probe": {"config": {"master": "Kite-5150-z"}}}
+    write(folder, first, loop, declarations=SCHEMA, plugins=config)
+    outcome = traced(folder)
+    assert outcome.code == 0, outcome.out
+    assert "east" in outcome.out
+    assert_nowhere(folder, outcome, PIN, "Lark-9921-q", "90817263", "xkkkkkkkkk", "Kite-5150-z")
+
+
+def test_a_secret_param_is_masked_in_earlier_tasks(folder):
+    write(folder, {"debug": {"msg": PIN}}, task({"pin": PIN}), declarations=SCHEMA)
+    outcome = traced(folder)
+    assert outcome.code == 0, outcome.out
+    assert_nowhere(folder, outcome, PIN)
+
+
+@pytest.mark.parametrize("pin", [PIN, 90817263])
+def test_plugin_run_keeps_no_secret_param(folder, pin):
+    write(folder, declarations=SCHEMA)
+    params = json.dumps({"pin": pin, "room": "east"})
+    outcome = preflight(folder, "plugin", "run", "probe", "--params", params, "-t", "a")
+    assert outcome.code == 0, outcome.err
+    assert "east" in outcome.out
+    assert_nowhere(folder, outcome, str(pin))
+
+
+def test_params_are_not_recorded_if_the_plugin_has_never_started(folder):
+    write(folder, task({"pin": PIN}), declarations="raise SystemExit(3)")
+    outcome = run(folder)
+    assert outcome.code == 1
+    assert_nowhere(folder, outcome, PIN)
+
+
+def test_masking_triggers_no_other_guard_and_leaves_a_review_valid(folder, tmp_path):
+    apply = f"handle.put_file('{tmp_path}/page', args['pin'].encode()) or ApplyResult()"
+    write(folder, task({"pin": PIN, "apply": apply}), declarations=SCHEMA)
+    checked = preflight(folder, "check", "site.yml", "--save", "review.json")
+    assert_nowhere(folder, checked, PIN)
+    for key in (folder / ".preflight").rglob("*key"):  # as in another checkout
+        key.unlink()
+    applied = preflight(folder, "apply", "--reviewed", "review.json", "--output", "json")
+    assert applied.code == 0, applied.out
+    assert (tmp_path / "page").read_text() == PIN
+    assert "readable_secret" not in applied.out
+    assert preflight(folder, "validate", "--strict", "site.yml").code == 0
+
+
+def test_a_plain_password_is_reported_and_not_staged(folder):
+    write(folder, task({"entry": "{{ door }}"}), declarations=SCHEMA, vars={"door": PIN})
+    staged = preflight(folder, "stage", "site.yml")
+    assert (staged.code, "plaintext_password" in staged.err) == (2, True), staged.err
+    preflight(folder, "plugin", "list")
+    validated = preflight(folder, "validate", "site.yml")
+    assert "entry is a plain-text password" in validated.out + validated.err
+
+
+def test_a_deprecated_param_warns_once_for_each_task(folder):
+    write(folder, task({"level": "{{ item }}"}, for_each=[1, 2]), probe(), declarations=SCHEMA)
+    outcome = run(folder)
+    warnings = [it for it in events(outcome, "diagnostic") if "deprecated" in it.get("code", "")]
+    (text,) = (it["summary"] for it in warnings)
+    assert outcome.code == 0
+    assert "level is deprecated (write percent" in text
+    assert "\x1b" not in text
+    info = preflight(folder, "plugin", "info", "probe").out
+    assert "deprecated" in next(line for line in info.splitlines() if line.startswith("level"))
+    assert "deprecationMessage" in preflight(folder, "schema", "playbook", "--plugins").out
+
+
+def test_only_an_apply_that_certainly_has_no_effect_fails(folder):
+    noisy = "(handle.output('second') or 1 / 0) if self.__dict__.pop('on', 0) else " + STUCK
+    tasks = {
+        "stuck": probe(STUCK),
+        "stuck loop": probe(STUCK + " # {{ item }}", for_each=[1, 2]),
+        "cue": probe(),
+        "settles": probe(STUCK, "ApplyResult(settles_later=True)"),
+        "restart": probe(STUCK, "ApplyResult(needs_restart=True)"),
+        "waived": probe(STUCK, ignore_warnings=["plugin_apply_without_effect"]),
+        "check fails": probe(noisy, "setattr(self, 'on', 1) or ApplyResult()"),
+        "one works": task(
+            {"n": "{{ item }}", "check": "self.differs(args)"}
+            | {"apply": "self.done.add(args['n'] if int(args['n']) == 2 else 0) or ApplyResult()"},
+            for_each=[1, 2],
+        ),
+    }
+    named = [{**each, "name": name, "ignore_errors": True} for name, each in tasks.items()]
+    write(folder, *named, declarations=SETTINGS)
+    outcome = run(folder)
+    finished = {it["name"]: it for it in events(outcome, "task_finished")}
+    failed = {name: it["error"] for name, it in finished.items() if it["status"] != "changed"}
+    assert list(failed) == ["stuck", "stuck loop"]
+    assert all("plugin_apply_without_effect" in it and "volume" in it for it in failed.values())
+    assert "second" not in json.dumps(events(outcome, "task_output"))
+
+
+def test_an_apply_without_effect_is_retried(folder):
+    check = f"{STUCK} if len(self.done) < 2 else CheckResult(False)"
+    apply = "self.done.add(len(self.done)) or ApplyResult()"
+    write(folder, probe(check, apply, retries=1), declarations=SETTINGS)
+    assert run(folder).code == 0
+
+
+def test_the_second_check_costs_one_call_for_a_changed_task_and_none_otherwise(folder):
+    setting = {"n": "{{ item }}", "check": "self.differs(args)"}
+    setting["apply"] = "self.done.add(args['n']) or ApplyResult()"
+    unchanged = probe("CheckResult(False)")
+    loop = task(setting, for_each=list(range(1000)))
+    write(folder, unchanged, loop, {**loop, "name": "Again"}, declarations=SETTINGS)
+    assert traced(folder).code == 0
+    with_second_check = [method for method, _ in calls(folder)]
+    assert traced(folder, "--ignore-warning", "plugin_apply_without_effect").code == 0
+    without = [method for method, _ in calls(folder)]
+    assert without == ["check", "check_batch", "apply_batch", "apply_batch", "check_batch"]
+    assert Counter(with_second_check) - Counter(without) == {"check_batch": 1}
+
+
+def test_the_next_run_is_told_of_a_failed_apply_until_it_has_succeeded(folder, tmp_path):
+    flag = tmp_path / "broken"
+    check = "CheckResult(True, changes=[Change('page', 'old', str(ctx.interrupted))])"
+    apply = f"ApplyResult(error='no' * __import__('os').path.exists('{flag}'))"
+    write(folder, probe(check, apply))
+    flag.touch()
+    assert traced(folder).code == 1
+    assert [params.get("interrupted") for _, params in calls(folder)] == [None, None]
+    flag.unlink()
+    assert traced(folder).code == 0
+    assert [params.get("interrupted") for _, params in calls(folder)] == [True, True, None]
+    traced(folder)
+    assert not any("interrupted" in params for _, params in calls(folder))
+
+
+def test_only_the_failed_item_of_a_loop_is_interrupted(folder):
+    fails = "'{{ item }}' == 'b' and not ctx.interrupted"
+    apply = f"ApplyResult(str(ctx.interrupted), error='no' * ({fails}))"
+    write(folder, probe(apply=apply, for_each=["a", "b", "c"]))
+    assert run(folder).code == 1
+    write(folder, probe(apply=apply, for_each=["b", "a", "c"]))
+    outcome = run(folder)
+    assert [it["message"] for it in events(outcome, "item_finished")] == ["True", "False", "False"]
+
+
+def test_the_retry_of_a_loop_item_is_interrupted(folder):
+    apply = "ApplyResult(error='no' * (not ctx.interrupted)) # {{ item }}"
+    write(folder, probe(apply=apply, for_each=["a"], retries=1))
+    assert run(folder).code == 0
+
+
+def test_a_plugin_still_applies_if_its_mark_cannot_be_saved(folder):
+    write(folder, probe())
+    (folder / ".preflight").mkdir()
+    (folder / ".preflight/state").write_text("not a folder")
+    assert [it["status"] for it in events(run(folder), "task_finished")] == ["changed"]
