@@ -10,6 +10,8 @@ _NOT_SHOWN: tuple[object, ...] = (
     ("data", dict[str, object]()),
     ("warnings", ()),
     ("needs_restart", None),
+    ("settles_later", False),
+    ("interrupted", False),
     ("token", ""),
 )
 

@@ -302,7 +302,7 @@ def owed_tasks(state: PlaybookState, handlers: Handlers) -> set[str]:
     failed = (
         key
         for key, task in state.tasks.items()
-        if task.partial and task.status in ("failed", "cancelled")
+        if task.partial and task.partial.creates and task.status in ("failed", "cancelled")
     )
     return {*due, *failed, *state.in_progress}
 

@@ -31,7 +31,8 @@ DECLARATIONS = f"""
             True, "is " + token, changes=[change], data={{"token": token}}, warnings=[token]
         )
 """
-OBTAIN = probe("self.obtain(handle)", register="login")
+UNSEEN = "ApplyResult(settles_later=True)"  # the check lists the token every time
+OBTAIN = probe("self.obtain(handle)", UNSEEN, register="login")
 
 
 def project(tmp_path, *tasks, targets=("a",), **keys):
@@ -98,7 +99,8 @@ def test_a_failed_call_keeps_its_frames_without_it(tmp_path):
 def test_what_a_filter_extracts_from_it_is_masked(tmp_path):
     login = f"__import__('json').dumps({{'key': {HIDDEN}}})"
     show = {"debug": {"msg": "key {{ (login.data.token | from_json).key }}"}}
-    folder = project(tmp_path, probe(f"self.obtain(handle, {login})", register="login"), show)
+    obtain = probe(f"self.obtain(handle, {login})", UNSEEN, register="login")
+    folder = project(tmp_path, obtain, show)
     outcome = run(folder)
     assert f"key {MASK}" in outcome.out
     assert_nowhere(folder, outcome)

@@ -5,6 +5,8 @@ from collections import Counter
 
 import pytest
 
+from preflight_sdk import CheckResult
+from preflight_sdk.testing import Harness
 from tests.support.command import preflight
 from tests.support.probe_plugin import events, probe, run, write
 
@@ -86,7 +88,8 @@ def test_a_secret_param_is_masked_in_earlier_tasks(folder):
 def test_plugin_run_keeps_no_secret_param(folder, pin):
     write(folder, declarations=SCHEMA)
     params = json.dumps({"pin": pin, "room": "east"})
-    outcome = preflight(folder, "plugin", "run", "probe", "--params", params, "-t", "a")
+    flags = "--params", params, "-t", "a", "--output", "json"
+    outcome = preflight(folder, "plugin", "run", "probe", *flags)
     assert outcome.code == 0, outcome.err
     assert "east" in outcome.out
     assert_nowhere(folder, outcome, str(pin))
@@ -218,3 +221,17 @@ def test_a_plugin_still_applies_if_its_mark_cannot_be_saved(folder):
     (folder / ".preflight").mkdir()
     (folder / ".preflight/state").write_text("not a folder")
     assert [it["status"] for it in events(run(folder), "task_finished")] == ["changed"]
+
+
+def test_the_harness_can_say_that_an_apply_was_interrupted():
+    class Page:
+        name, version = "page", "1"
+
+        def check(self, ctx, args, handle):
+            return CheckResult(ctx.interrupted)
+
+    harness = Harness(Page)
+    assert not harness.check().needs_change
+    assert harness.check(interrupted=True).needs_change
+    results = harness.check_batch({}, {}, interrupted=[1]).results
+    assert [results[index]["needs_change"] for index in (0, 1)] == [False, True]

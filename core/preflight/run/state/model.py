@@ -15,7 +15,8 @@ class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
     """The guard paths that a task began to make and did not finish, which cannot be trusted.
 
     ``incomplete_paths`` holds their digests, oldest first. ``owner`` identifies the run that
-    started the command, until the command ends.
+    started the command, until the command ends. For a plugin's task without a guard path,
+    ``creates`` is empty, and the digests are those of its items.
 
     Earlier releases and retried runs may name no paths. Then all items but the indexes in
     ``finished_items`` are distrusted, if ``creates`` is the digest of the task's path as written.

@@ -105,7 +105,8 @@ class StateRecorder:
         # The mark of a plugin's task without a path is only a hint, so a change need not have it.
         self._guarded = frozenset(key for key, it in guard_paths.items() if it.path is not None)
         self.tracked_tasks = self._guarded.union(self._handlers.by_cause)
-        path_digests = {key: digests.of_value(guard.path) for key, guard in guard_paths.items()}
+        path_digests = dict.fromkeys(guard_paths, "")
+        path_digests |= {key: digests.of_value(guard_paths[key].path) for key in self._guarded}
         self._half_made = HalfMadePaths(path_digests, self._is_alive)
         self._files = StateMerger(
             paths,

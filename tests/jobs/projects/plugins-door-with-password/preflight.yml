@@ -1,0 +1,3 @@
+inventory:
+  hosts:
+    - {name: here, transport: local}
