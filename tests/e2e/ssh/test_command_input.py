@@ -1,5 +1,6 @@
 """``stdin`` and ``env`` of a plugin's ``run_command``."""
 
+import os
 import signal
 from base64 import b64encode
 
@@ -7,6 +8,8 @@ import psutil
 import pytest
 
 from preflight.plugins.command_input import without_input
+from preflight.plugins.verify.kit import Kit, Subject
+from preflight.plugins.verify.targets import LocalTarget
 from preflight_sdk import CheckResult, Context, Handle, HandleError, RunResult
 from preflight_sdk.testing import POSIX, FakeTarget, Harness
 from tests.e2e.ssh.test_forward import LOCAL, results, statuses, write
@@ -17,6 +20,7 @@ from tests.support.windows.machine import Machine
 from tests.support.windows.targets import windows_sshd
 
 SECRET = "tiger-lily-42"
+WITHOUT_EXTENSIONS = "from preflight_sdk import protocol; protocol.EXTENSIONS = ()\nimport os,"
 # The secret is put together at run time, since a bundle and a review hold the plugin's source.
 USE = """
     import hashlib
@@ -90,8 +94,7 @@ def test_host_refuses_input_that_it_cannot_pass_on(tmp_path):
         handle._request("run_command", {"script": f"touch {os.getcwd()}/ran", "env": env}, None)
     """
     plugin = write(tmp_path, LOCAL, body, 1, 2, 3)
-    old = "from preflight_sdk import protocol; protocol.EXTENSIONS = ()\nimport os,"
-    plugin.write_text(plugin.read_text().replace("import os,", old))
+    plugin.write_text(plugin.read_text().replace("import os,", WITHOUT_EXTENSIONS))
     name, nul, inactive = results(tmp_path)
     assert "not a valid variable name" in name
     assert "contains a NUL" in nul
@@ -131,3 +134,23 @@ def test_harness_records_the_input():
     target.on_run("chpasswd", RunResult())
     (op,) = Harness(Plugin, target).check().ops
     assert (op.stdin, op.env) == (b"a:b", {"A": "1"})
+
+
+@pytest.mark.parametrize("is_listed", [True, False])
+def test_verify_passes_the_input_as_a_run_does(tmp_path, is_listed):
+    body = """
+        params = {"script": 'test "$(cat)$A" = hiti', "stdin": "aGk=", "env": {"A": "ti"}}
+        assert handle._request("run_command", params, None)["exit_code"] == 0
+    """
+    plugin = write(tmp_path, LOCAL, body, 1)
+    if not is_listed:
+        plugin.write_text(plugin.read_text().replace("import os,", WITHOUT_EXTENSIONS))
+    subject = Subject(
+        command=[str(plugin)], name="client", environment=os.environ, target=LocalTarget()
+    )
+    with Kit(subject).ready() as conversation:
+        error = conversation.call("check", {"args": {"port": 1}}).error
+        frames = "".join(conversation.log.frames)
+    assert error == "" if is_listed else "list preflight-tui/input in" in error
+    assert '"stdin":"******"' in frames
+    assert "aGk=" not in frames

@@ -135,10 +135,11 @@ def test_cancel_ends_a_query_that_blocks(tmp_path, servers, postgres):
         query = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
         return psql(postgres.parent, query)
 
-    sleep = 'db.execute("SET client_connection_check_interval = 50; SELECT pg_sleep(600)")'
+    notice_hang_up = 'db.execute("SET client_connection_check_interval = 50")'
+    sleep = f'{notice_hang_up}; db.execute("SELECT pg_sleep(600)")'
     code = PLUGINS["postgres_role"].replace('role = find(db, args["name"])', sleep)
     params = {"name": "kiosk", "password": PASSWORD, "socket": str(postgres)}
-    install(tmp_path, servers, "postgres_role", params, code.replace("50; ", '50"); db.execute("'))
+    install(tmp_path, servers, "postgres_role", params, code)
     with RunningCommand(tmp_path, ["check", "site.yml"]) as command:
         wait_until(lambda: sleepers() == "1")
         processes = subprocess.check_output(["ps", "-eww", "-o", "args"])
