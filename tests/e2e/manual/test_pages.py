@@ -109,6 +109,7 @@ EXPECTED_OUTPUT = {
     "preflight check site.yml": r"to lobby(-1)?\n(?s:.*); tasks 1 ok, 2 would change; exit 0\n$",
     "preflight apply --reviewed seen.json": r"tasks 3 changed; exit 0\n$",
     "preflight apply --reviewed films.json": r"tasks 1 changed; exit 0\n$",
+    "preflight check site.yml -t cinema": r"to cinema\n",
     "preflight watch": r"1 up to date",
     "preflight health site.yml": r"health: healthy\n",
     "python3 /media/stick/preflight.pyz apply": r"tasks 3 changed; exit 0\n$",
@@ -180,6 +181,12 @@ SETUP = {
         echo 'watch: {alerts: {tickets: {command: [tee, ticket.json]}}}' >>preflight.yml &&
         rm players.yml && preflight apply site.yml""",
     "docs/guides/changes.md": "preflight apply site.yml",
+    "docs/guides/team.md": """
+        sed -i 's/name: cinema,/& out_of_service: repair,/' preflight.yml &&
+        sed -i '/^targets:/d; /List the folder/,$d' site.yml &&
+        git init -q && git config user.name Me && git config user.email me@localhost &&
+        git add . && git commit -qm Start && git clone -q --bare . /tmp/origin.git &&
+        git remote add origin /tmp/origin.git && git push -qu origin HEAD""",
     "docs/guides/go-back.md": """
         git init -q && git config user.name Me && git config user.email me@localhost &&
         git add . && git commit -qm Good && sed -i s/Welcome/Wlecome/ site.yml &&

@@ -1,0 +1,15 @@
+inventory:
+  hosts:
+    - name: lobby
+      address: 127.0.0.1
+      port: 2201
+      username: deploy
+    - name: basement
+      address: 127.0.0.1
+      port: 2202
+      username: deploy
+    - name: cinema
+      address: 127.0.0.1
+      port: 2203
+      username: deploy
+      out_of_service: new disk
