@@ -16,6 +16,7 @@ from preflight_sdk import ApplyResult, CheckResult, serve
 
 class Page:
     name, version = "page", "1"
+    params_schema = {"properties": {"login": {"writeOnly": True}}}
 
     def check(self, ctx, args, handle):
         is_due = handle.get_optional_file("/due") is not None
@@ -24,9 +25,15 @@ class Page:
     def apply(self, ctx, args, handle):
         if args.get("marks"):
             handle.put_file("/due", b"")
+        if args.get("login"):
+            handle.run_command(f"player login --password {args['login']}")
         handle.put_file("/page", b"new")
-        if handle.run_command('player "status"').stdout == "running":
-            handle.run_command(f"player reload {uuid.uuid4()}")
+        try:
+            if handle.run_command('player "status"').stdout == "running":
+                handle.run_command(f"player reload {uuid.uuid4()}")
+        finally:
+            if args.get("drops_mark"):
+                handle.run_command("rm -f /due")
         handle.run_command("rm -f /due")
         return ApplyResult()
 
@@ -55,12 +62,26 @@ def test_strict_fails_until_the_printed_line_is_an_answer(tmp_path: Path) -> Non
     assert code == 0, report
 
 
+def test_listed_script_does_not_show_a_secret_param(tmp_path: Path) -> None:
+    _, report = run(tmp_path, {"login": "open-sesame"})
+    assert '{"match": "player login --password ",' in report
+    assert "open-sesame" not in report
+
+
 def test_lost_reload_fails_with_strict(tmp_path: Path) -> None:
     answers = json.dumps([STATUS, {"match": "reload"}])
     code, report = run(tmp_path, {}, "--strict", "--answers", answers)
     assert code == 1
     assert "FAILED V2-KO-01" in report
     assert "and the next run, 'player reload " in report
+
+
+@pytest.mark.tier("full")
+def test_reload_that_a_clean_up_loses_fails_with_strict(tmp_path: Path) -> None:
+    answers = json.dumps([STATUS, {"match": "reload"}])
+    params = {"marks": True, "drops_mark": True}
+    code, report = run(tmp_path, params, "--strict", "--answers", answers)
+    assert (code, "FAILED V2-CO-03" in report, "FAILED V2-KO" in report) == (1, True, False), report
 
 
 @pytest.mark.tier("full")

@@ -16,12 +16,14 @@ from typing import Generic, TypeVar
 import msgspec
 
 from preflight.events.masking.excerpts import excerpt
+from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.exec_errors import describe_start_error
 from preflight.plugins.extensions import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA
 from preflight.plugins.launch import RunData
 from preflight.plugins.protocol import is_int
 from preflight.plugins.schema import InvalidSchemaError, Schema
+from preflight.plugins.schema_marks import SchemaMarks
 from preflight.plugins.verify.conversation import (
     ConformanceError,
     Conversation,
@@ -236,6 +238,7 @@ class Kit:
 
     def generate_args(self) -> None:
         """Convert given params and config as a run does. Generate others for a fake target."""
+        self._hide_secret_params()
         schema = self.schemas().get("params_schema")
         self.args = self.args and _converted(self.args, schema)
         if self.args is None and schema is not None and not self.target.is_real:
@@ -246,6 +249,13 @@ class Kit:
         if self.subject.config is None and schema is not None and not self.target.is_real:
             self.config = example_params(schema) or {}
             self.config_is_generated = bool(self.config)
+
+    def _hide_secret_params(self) -> None:
+        """Keep the given values that a schema marks as secret out of the report."""
+        given = {"params_schema": self.call_args(self.args or {}), "config_schema": self.config}
+        for name, schema in self.schemas().items():
+            for secret in SchemaMarks(schema).secrets(given[name]):
+                PROCESS_SECRETS.hide(secret)
 
     def offers(self, capability: str) -> bool:
         return capability in as_list(self.handshake.get("capabilities"))
