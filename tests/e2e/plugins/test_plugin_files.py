@@ -182,7 +182,8 @@ def test_chunks_take_a_mode_and_only_private_settings_are_hidden(tmp_path):
     put = f"handle.put_file('{file}', __import__('io').BytesIO(bytes(7 << 20)), mode=0o600)"
     changes = f"[Change(p, 'a', 'b') for p in ('input', 'password', '{file} [wifi] pin')]"
     check = f"handle.get_file('{file}') and CheckResult(True, changes={changes})"
-    write(tmp_path, probe(apply=f"{put} or ApplyResult()"), probe(check))
+    show = probe(check, "ApplyResult(settles_later=True)")
+    write(tmp_path, probe(apply=f"{put} or ApplyResult()"), show)
     outcome = run(tmp_path)
     assert (file.stat().st_size, file.stat().st_mode & 0o777) == (7 << 20, 0o600)
     shown = events(outcome, "task_finished")[1]["changes"]
