@@ -30,6 +30,7 @@ SMALL_RUNS = {
     "headless": "",
     "home": "5 2",
     "hostvars": ". 4",
+    "journals": "--machines 2",
     "kiosk": "--only-edit",
     "kiosk_fleet": "--names 2 --runs 1",
     "many_folders": "--folders 20",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import time
 from pathlib import Path
@@ -111,3 +112,17 @@ async def test_a_search_shows_a_colleagues_apply(tmp_path):
         await ui.sees("unknown tasks", "site.yml by ben")
         await ui.press("enter")
         await ui.sees("That apply was run from elsewhere")
+
+
+async def test_a_key_reads_the_journals(tmp_path):
+    task = {"name": "Set the page", "file": {"dest": f"{tmp_path}/page", "content": "new"}}
+    Path("site.yml").write_text(json.dumps({"tasks": [task]}))
+    assert preflight(tmp_path, "apply", "site.yml", "-t", "lobby", env=dict(os.environ)).code == 0
+    shutil.rmtree(tmp_path / ".preflight")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("4", "6")
+        await ui.sees("No changes yet")
+        await ui.press("r")
+        await ui.sees("The journals were read", "lobby: the journal is complete since")
+        await ui.press("escape")
+        await ui.sees("Set the page")

@@ -59,8 +59,8 @@ def _fitting(tasks: tuple[JournalTask, ...]) -> Iterator[JournalTask]:
         size += len(_encode(stored))
         if size > _MAX_LINE_BYTES:
             rest = tasks[index:]
-            outcome = next((it.outcome for it in rest if it.outcome != "changed"), "changed")
-            yield JournalTask("…", f"and {len(rest)} more", outcome)
+            worst = next((it for it in rest if it.outcome != "changed"), task)
+            yield replace(worst, key="…", name=f"and {len(rest)} more")
             return
         yield stored
 

@@ -223,16 +223,15 @@ def test_an_upload_keeps_the_note_of_a_colleague_who_applies_meanwhile(team, tmp
     write_program(tmp_path / "bin" / "mkdir", script)
     first_on_path(tmp_path / "bin", monkeypatch)
     with ThreadPoolExecutor() as pool:
-        upload = pool.submit(office.apply, "--tags", "films")
+        upload = pool.submit(office.apply, "--tags", "films", code=1)
         try:
             wait_until(lambda: uploading.exists() or upload.done())
             assert not upload.done()
             laptop.apply("--tags", "page")
         finally:
             done.touch()
-        upload.result()
-    assert (office.machines / "films/new").exists()
-    (office.machines / "films/new").unlink()  # only a change is stopped
+        assert "overlapped" in upload.result()
+    assert not (office.machines / "films/new").exists()
     assert "ben has applied site.yml from commit" in office.apply(code=1)
 
 

@@ -5,6 +5,7 @@ import pytest
 
 from preflight.notes.changes import file_prefix
 from preflight.notes.storage import Due, Note, decode_note, read_file, write_file
+from tests.support.journals import assert_journal_is_bounded
 from tests.support.windows.machine import Machine
 from tests.support.windows.targets import TRANSPORTS, open_target, shares_powershell
 
@@ -32,3 +33,7 @@ async def test_a_login_brings_the_change_notes_of_its_own_target(tmp_path, trans
         assert sorted(filter(None, target.account.change_notes)) == ["a", "b"]
         assert target.account.identity_note == "lobby"
         assert target.account.note == "né"
+
+
+async def test_a_journal_is_bounded(target):
+    await assert_journal_is_bounded(target)

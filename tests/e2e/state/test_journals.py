@@ -1,0 +1,121 @@
+"""Each machine lists the applies that changed it, and two that overlap never both succeed."""
+
+import json
+import shlex
+import shutil
+import sys
+
+import pytest
+
+from tests.e2e.state.test_commits import Clone
+from tests.support.site import sh
+
+MAIN = "from preflight_tui.__main__ import main_headless; main_headless()"
+
+
+@pytest.fixture
+def clones(tmp_path):
+    ana, ben = Clone(tmp_path / "ana"), Clone(tmp_path / "ben")
+    ana.user, ben.user = "ana", "ben"
+    ana.folder.mkdir()
+    ana.machines.mkdir()
+    ana.git("init")
+    ana.commit("one")
+    ana.git("clone", ".", str(ben.folder))
+    return ana, ben
+
+
+def listed(clone):
+    rows = clone.json("changes")
+    return sorted((row["user"], row["target"], row["task"], row["outcome"]) for row in rows)
+
+
+def test_a_colleague_reads_names_and_outcomes_but_no_values(clones):
+    ana, ben = clones
+    page = {"dest": f"{ana.machines}/page", "content": "{{ word }}"}
+    tasks = {"name": "Say {{ word }}", "file": page}, {"name": "Break", **sh("false")}
+    ana.playbook(*tasks, targets=["a"])
+    ana.apply("-e", "word=hunter2", code=1)
+    ana.run("exec", "-t", "a", "--", "echo", "hunter2")
+    (journal,) = ana.machines.rglob("journal-*")
+    assert "hunter2" not in journal.read_text()
+    with journal.open("a") as file:
+        file.write('{"at":"torn')
+
+    ben.run("check", "site.yml", "-t", "a", code=None)
+    assert "the tasks of 1 apply from elsewhere are missing" in ben.run("changes")
+    output = ben.run("changes", "--refresh", "no-such-word")
+    for text in ("a has 1 damaged line", "a: the journal is complete since", "ran echo", "Break"):
+        assert text in output
+    assert listed(ben) == [
+        ("ana", "a", "Break", "failed"),
+        ("ana", "a", "Say {{ word }}", "changed"),
+        ("ana", "a", "command", "changed"),
+    ]
+
+
+@pytest.mark.tier("full")
+def test_each_apply_is_listed_once_also_without_its_record_or_its_end(clones):
+    ana, ben = clones
+    ana.apply("--run-id", "nightly")
+    shutil.rmtree(ana.folder / ".preflight")
+    ana.run("changes", "--refresh")
+    ana.commit("two")
+    ana.apply("-t", "a", "--run-id", "nightly")
+    (journal,) = (j for j in ana.machines.rglob("journal-*") if j.read_text().count("{") == 4)
+    expected = [("ana", name, "Page", "changed") for name in "aab"]
+    for clone in ana, ben:
+        clone.run("changes", "--refresh")
+        assert listed(clone) == expected
+
+    journal.write_text("".join(journal.read_text().splitlines(keepends=True)[:-1]))
+    shutil.rmtree(ben.folder / ".preflight")
+    assert "end unknown" in ben.run("changes", "--refresh")
+
+
+def interrupting(ana, ben, *flags, **keys):
+    """Commit a playbook whose task on ``a`` once lets Ben apply it, in the middle of Ana's run."""
+    command = shlex.join([sys.executable, "-c", MAIN, "apply", "site.yml", "-t", "a", *flags])
+    once = f"mkdir {ana.machines}/once || exit 0; cd {ben.folder}; LOGNAME=ben {command}"
+    page = {"dest": f"{ana.machines}/{{{{ target.name }}}}", "content": "{{ word | default(1) }}"}
+    tasks = {"file": page}, {**sh(once), "when": "target.name == 'a'", **keys}
+    ana.playbook(*tasks, targets=["all"])
+    ana.git("commit", "-am", "Overlap")
+    ben.git("pull")
+
+
+def test_an_apply_fails_if_another_has_changed_the_machine_meanwhile(clones):
+    ana, ben = clones
+    interrupting(ana, ben, "-e", "word=theirs")
+    output = " ".join(ana.apply("-t", "a", "-e", "word=ours", code=1).split())
+    assert "ben's apply of site.yml from commit" in output
+    assert "the right version: preflight apply site.yml -t a -e word=ours" in output
+    ana.run("retry")  # which must not skip the task that Ben has undone
+    assert (ana.machines / "a").read_text() == "ours"
+
+
+def test_a_repeat_fails_nothing(clones):
+    interrupting(*clones)
+    clones[0].apply("-t", "a")
+
+
+@pytest.mark.tier("full")
+def test_an_overlap_does_not_keep_an_emergency_notice_from_the_others(clones):
+    ana, ben = clones
+    interrupting(ana, ben, "-e", "word=theirs")
+    ana.apply("-e", "word=leave", "--waves", "rest", "--soak", "0", "--concurrency", "1", code=1)
+    assert ana.pages() == ["theirs", "leave"]
+
+
+@pytest.mark.tier("full")
+def test_a_halt_names_another_playbooks_apply_during_the_soak(clones):
+    ana, ben = clones
+    dark = ana.machines / "dark"
+    ben.write("other.yml", json.dumps({"tasks": [{"file": {"dest": str(dark), "content": ""}}]}))
+    other = shlex.join([sys.executable, "-c", MAIN, "apply", "other.yml", "-t", "a"])
+    page = {"dest": f"{ana.machines}/a", "content": "new"}
+    # The check after the change still passes, and then lets Ben break the machine.
+    check = f"[ ! -e {dark} ] || exit 1; [ ! -e {page['dest']} ] || (cd {ben.folder}; {other})"
+    ana.playbook({"file": page}, health=[sh(check)], targets=["a"])
+    output = " ".join(ana.apply("--waves", "1", "--soak", "1ms", code=1).split())
+    assert "meanwhile there was ana's apply of other.yml" in output

@@ -1,0 +1,38 @@
+"""The rules of a journal's file, which hold on POSIX and on Windows."""
+
+from datetime import UTC, datetime, timedelta
+
+from preflight.notes.journal import decode_entry, journal_line, journal_name
+from preflight.notes.storage import (
+    JOURNAL_BYTES,
+    JournalEntry,
+    JournalTask,
+    exchange,
+    read_from,
+    write_file,
+)
+
+
+def entry(run, days_ago=0, tasks=None):
+    at = datetime.now(UTC) - timedelta(days=days_ago)
+    return JournalEntry(at=at, written_at=at, run=run, user="né", playbook="site", tasks=tasks)
+
+
+async def assert_journal_is_bounded(target):
+    name = journal_name(target.name)
+
+    async def append(new):
+        assert await exchange(target, "", b"", journal=journal_line(target.name, new)) == ""
+        data = await read_from(target, name, 0)
+        assert len(data) <= JOURNAL_BYTES
+        assert await read_from(target, name, 5) == data[5:]
+        return [found.run for line in data.splitlines() if (found := decode_entry(line))]
+
+    assert await read_from(target, name, 0) == b""
+    old, kept = (journal_line(target.name, entry(str(n), n)).text for n in (402, 398))
+    assert await write_file(target, name, f'junk\n{old}\n{kept}\n{{"at":"torn'.encode())
+    assert await append(entry("it's $new")) == ["398", "it's $new"]
+    tasks = (JournalTask("key", "'\\\udc80" * 99, "changed"),) * 500
+    runs = [await append(entry(str(number), tasks=tasks)) for number in range(9)][-1]
+    assert runs == [str(number) for number in range(9 - len(runs), 9)]
+    assert 6 <= len(runs) < 9
