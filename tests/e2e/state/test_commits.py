@@ -567,13 +567,13 @@ def test_watch_says_once_that_it_is_behind_and_still_judges_health(team):
 
 
 @pytest.mark.parametrize("has_handler", [False, True])
-async def test_reading_costs_no_script_and_writing_one(tmp_path, monkeypatch, has_handler):
+async def test_reading_costs_no_script_and_writing_two(tmp_path, monkeypatch, has_handler):
     scripts = mock.create_autospec(LocalTarget.exec, side_effect=LocalTarget.exec)
     monkeypatch.setattr(LocalTarget, "exec", scripts)
     site = ReviewedSite(tmp_path)
     tasks = {name: {"file": {"dest": "{{ root }}/" + name, "content": "x"}} for name in "pq"}
     site.playbook(tasks | ({"r": {**sh("true"), "on_change": ["q"]}} if has_handler else {}))
-    for writes in (5 if has_handler else 1, 0):
+    for writes in (6 if has_handler else 2, 0):
         scripts.reset_mock()
         assert (await site.run(settings={"processes": 1})).code == 0
         probe, *others = (call.args[1] for call in scripts.call_args_list)

@@ -8,7 +8,8 @@ import sys
 import pytest
 
 from tests.e2e.state.test_commits import Clone
-from tests.support.site import sh
+from tests.support.site import Site, sh
+from tests.support.stub_programs import first_on_path, write_program
 
 MAIN = "from preflight_tui.__main__ import main_headless; main_headless()"
 
@@ -119,3 +120,14 @@ def test_a_halt_names_another_playbooks_apply_during_the_soak(clones):
     ana.playbook({"file": page}, health=[sh(check)], targets=["a"])
     output = " ".join(ana.apply("--waves", "1", "--soak", "1ms", code=1).split())
     assert "meanwhile there was ana's apply of other.yml" in output
+
+
+def test_a_download_that_another_run_takes_over_leaves_the_staging_folder(tmp_path, monkeypatch):
+    site = Site(tmp_path)
+    write_program(tmp_path / "bin" / "curl", f"echo >>{tmp_path}/attempts; kill -9 $$")
+    first_on_path(tmp_path / "bin", monkeypatch)
+    download = {"url": "http://127.0.0.1:1/video", "dest": f"{tmp_path}/out/video"}
+    site.playbook({"download": download, "retries": 1})
+    assert "curl was killed" in site.apply(code=1)
+    assert site.read("attempts") == "\n"
+    assert [path.is_dir() for path in (tmp_path / "out").iterdir()] == [True]
