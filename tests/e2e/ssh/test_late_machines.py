@@ -8,7 +8,8 @@ import signal
 import pytest
 
 from preflight.engine.concurrent_runs import find_active_runs, without_released
-from tests.support.team import Team
+from tests.support.command import RunningCommand
+from tests.support.team import QUICK_RETRIES, Team
 from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.tier("ci")
@@ -190,3 +191,16 @@ def test_rollout_does_not_watch_released_machines(team):
     (team.folder / "broken-early").touch()
     assert team.start(ana, "apply", "other.yml", "-t", "early").finish() == 0
     assert (end_of_late(team, run)["status"], run.finish()) == ("ok", 0)
+
+
+def test_report_offers_no_repeat_of_the_withdrawn_notice(team):
+    ana = team.clone("ana")
+    with RunningCommand(ana, [*WAIT, "-e", "notice=fire"], prelude=QUICK_RETRIES) as run:
+        wait_until(lambda: team.history("early"))
+        (team.folder / "page-early").write_text("fire")
+        assert team.start(ana, "apply", "site.yml", "-t", "early").finish() == 0
+        team.switch_on("late")
+        outcome = run.end()
+    assert "out of date" in outcome.out
+    assert "notice=fire" not in outcome.out
+    print(outcome.out)

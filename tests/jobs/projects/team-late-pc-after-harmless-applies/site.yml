@@ -1,0 +1,5 @@
+tasks:
+  - name: Prices
+    file:
+      src: prices.txt
+      dest: /home/deploy/prices.txt

@@ -1,0 +1,5 @@
+tasks:
+  - name: Volume
+    file:
+      content: "{{ volume }}"
+      dest: /home/deploy/volume
