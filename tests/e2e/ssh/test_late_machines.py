@@ -203,4 +203,3 @@ def test_report_offers_no_repeat_of_the_withdrawn_notice(team):
         outcome = run.end()
     assert "out of date" in outcome.out
     assert "notice=fire" not in outcome.out
-    print(outcome.out)

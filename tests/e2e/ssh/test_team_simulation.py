@@ -10,6 +10,7 @@ import pytest
 
 from preflight.engine.concurrent_runs import find_active_runs, without_released
 from preflight.records.run_folders import runs_folder
+from tests.support.command import preflight
 from tests.support.team import Team
 from tests.support.waiting import wait_until
 
@@ -150,3 +151,10 @@ def test_team_shares_its_machines(servers, folder, seed, rounds):
             if any(later < earlier for earlier, later in pairwise(history)):
                 assert simulation.has_failed_after_change(name), f"{name} went back: {history}"
         assert any(len(team.history(name)) > 1 for name in NAMES)
+
+        listed = preflight(team.clone("fresh"), "changes", "--refresh", "--output", "json")
+        assert listed.code == 0, listed.err
+        rows = [(row["run"], row["target"], row["task_key"]) for row in json.loads(listed.out)]
+        assert len(rows) == len(set(rows))
+        changed = {(run, name) for run in simulation.runs for name in simulation.changed_by(run)}
+        assert {(run, name) for run, name, _ in rows} == changed

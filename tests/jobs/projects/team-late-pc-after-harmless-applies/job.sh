@@ -7,7 +7,7 @@ preflight apply site.yml --wait-for-targets 2m --output json >/run/waiting.json 
 waiting=$!
 eventually grep target_finished /run/waiting.json
 on lobby rm /home/deploy/prices.txt
-preflight apply site.yml -t lobby
+apply site.yml -t lobby
 preflight apply volume.yml -t lobby -e volume=low
 echo 'Ask Bob for the key.' >>notes.txt
 machine cinema 2202
