@@ -235,3 +235,15 @@ def test_the_harness_can_say_that_an_apply_was_interrupted():
     assert harness.check(interrupted=True).needs_change
     results = harness.check_batch({}, {}, interrupted=[1]).results
     assert [results[index]["needs_change"] for index in (0, 1)] == [False, True]
+
+
+def test_a_timeout_in_the_second_check_leaves_the_task_changed(folder):
+    check = f"ctx.wait(60 * len(self.done)) or {STUCK}"
+    apply = "self.done.add(1) or ApplyResult()"
+    write(
+        folder,
+        probe("CheckResult(False)"),
+        probe(check, apply, timeout="3s"),
+        declarations=SETTINGS,
+    )
+    assert [it["status"] for it in events(run(folder), "task_finished")] == ["ok", "changed"]

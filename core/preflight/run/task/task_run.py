@@ -461,7 +461,7 @@ class TaskRun:
 
     async def _read_params(self, ctx: TaskContext) -> None:
         module, items = self._context.modules.get(self._spec.module), self._inputs.items
-        if isinstance(module, SchemaModule):
+        if isinstance(module, SchemaModule) and items.indexes:
             known = map(items.known_args_of, items.indexes)
             self.report.shows_params = await module.read_params(known, ctx)
 
