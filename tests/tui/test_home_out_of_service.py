@@ -26,7 +26,7 @@ async def test_it_shows_the_reason_and_gets_an_apply_only_on_its_own(
     app, started = ConsoleApp(), []
     app.start_run = started.append
     async with open_app(app) as ui:
-        await ui.sees("1 out of service", "[b]new disk")
+        await ui.sees("1 out of service", "· c        out of service", "[b]new disk")
         await ui.press("2", "a")
         await ui.sees("Apply to 2 machines")
         await ui.press("y")

@@ -64,8 +64,13 @@ def _muted(read: Callable[[TargetStatus], str]) -> Callable[[TargetStatus, float
     return lambda status, _now: (plain(read(status)), "muted")
 
 
-_HEALTH = _Column("health", _health, width=max(len(each.word) for each in Condition))
 _PLAYBOOKS = _Column("playbooks", _playbooks, width=max(len(each.word) for each in Configuration))
+
+
+def _health_column(targets: Sequence[TargetStatus]) -> _Column:
+    """No refresh takes a machine out of service, so only a list with one needs room for that."""
+    possible = {*Condition} - {Condition.OUT_OF_SERVICE} | {*map(condition_of, targets)}
+    return _Column("health", _health, width=max(len(each.word) for each in possible))
 
 
 def _columns(targets: Sequence[TargetStatus], width: int) -> list[_Column]:
@@ -74,7 +79,7 @@ def _columns(targets: Sequence[TargetStatus], width: int) -> list[_Column]:
     if width < _NARROW and (name := apps.only_app(targets)):
         app = _Column(name, lambda status, _: apps.app_cell(status, with_name=False), 16)
     return [
-        _HEALTH,
+        _health_column(targets),
         _Column("age", _health_age, 12, _AGE_WIDTH),
         app,
         _Column(" up", lambda status, _: apps.uptime_cell(status), 30, _AGE_WIDTH),
@@ -92,7 +97,7 @@ class TargetTable:
 
     def __init__(self, targets: Sequence[TargetStatus], width: int, now: float) -> None:
         columns = _columns(targets, width)
-        answers = _HEALTH.width + _PLAYBOOKS.width + 3 * len(_GAP)
+        answers = _health_column(targets).width + _PLAYBOOKS.width + 3 * len(_GAP)
         max_name_width = max(_MIN_NAME_WIDTH, width - _PREFIX_WIDTH - answers - _MIN_REASON_WIDTH)
         names = [status.host.name for status in targets]
         self._heading, *cells = aligned(["machine", *map(plain, names)], max_name_width)
