@@ -43,8 +43,11 @@ def apply(project, run_id, *flags):
 
 def rows(project, *args):
     done = preflight(project, "changes", *args, "--output", "json")
-    assert (done.code, done.err) == (0, "")
-    return json.loads(done.out)
+    found = json.loads(done.out)
+    unknown = any(row["outcome"] == "unknown" for row in found)
+    assert done.code == 0
+    assert done.err.endswith("are missing: add --refresh\n") if unknown else done.err == ""
+    return found
 
 
 def runs(project, *args):

@@ -488,6 +488,9 @@ def test_a_bundle_leaves_the_commit_from_which_it_was_staged(team):
     office.run("apply", "--bundle", str(bundle), "-t", "a")
     assert newest[:7] in laptop.run("check", "site.yml", "-t", "a")
     assert f"a bundle of site.yml at commit {newest[:7]}" in laptop.run("status", "a")
+    laptop.run("changes", "--refresh")
+    row = laptop.json("changes")[0]
+    assert (row["commit"], row["task"], row["outcome"]) == (newest, "Page", "changed")
 
 
 @pytest.mark.tier("ci")

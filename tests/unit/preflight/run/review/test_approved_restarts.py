@@ -102,7 +102,9 @@ async def test_restart_that_fails_in_another_checkout_is_not_noted_as_done(site)
     forget(site)
     records.rename(site.folder / ".preflight")
     notes = Path(os.environ["XDG_STATE_HOME"], "preflight-tui/notes")
-    (note,) = (path for path in notes.iterdir() if not path.name.startswith("change-"))
+    (note,) = (
+        path for path in notes.iterdir() if not path.name.startswith(("change-", "journal-"))
+    )
     assert json.loads(note.read_text())["done"] == []
     assert ((await site.run()).code, site.read("log")) == (0, "b")
 
