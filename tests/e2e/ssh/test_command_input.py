@@ -15,6 +15,7 @@ from preflight_sdk.testing import POSIX, FakeTarget, Harness
 from tests.e2e.ssh.test_forward import LOCAL, results, statuses, write
 from tests.support.command import RunningCommand, gone, preflight
 from tests.support.fleet import inventory
+from tests.support.sshd import PASSWORD
 from tests.support.waiting import wait_until
 from tests.support.windows.machine import Machine
 from tests.support.windows.targets import windows_sshd
@@ -50,6 +51,17 @@ def test_input_arrives_is_not_recorded_and_replays(tmp_path, hosts):
         assert b64encode(SECRET.encode()) not in file.read_bytes(), file
     replayed = preflight(tmp_path, "plugin", "replay", "trace", "--plugin", "client")
     assert replayed.code == 0, replayed
+
+
+def test_input_arrives_behind_the_password_for_sudo(tmp_path, servers):
+    host = {"username": "asks", "vars": {"become_password": PASSWORD}}
+    hosts = inventory(servers.isolated(), ["a"], a=host)
+    body = USE + '    assert handle.run_command("id -u").stdout == "0\\n"\n'
+    plugin = write(tmp_path, hosts, body, {"params": {"port": 1}, "become": {"user": "root"}})
+    plugin.write_text(
+        plugin.read_text().replace("serve(C", "Client.supports_become = True\nserve(C")
+    )
+    assert statuses(found := results(tmp_path)) == ["ok"], found
 
 
 @pytest.mark.tier("full")

@@ -310,7 +310,7 @@ def test_verify_finds_bad_params(tmp_path):
     command = [str(write(tmp_path, LOCAL, ASK))]
     kit = Kit(Subject(command=command, name="client", environment=os.environ, params={"port": "x"}))
     kit.handshake = {"capabilities": [FORWARD]}
-    with pytest.raises(ConformanceError, match="forward: Expected `int`"):
+    with pytest.raises(ConformanceError, match=r"forward: Expected `int \| null`, got `str`"):
         SCENARIOS["V2-EX-07"](kit)
 
 
