@@ -8,11 +8,10 @@ all playbooks. The login fetches them into ``Account.change_notes``.
 from __future__ import annotations
 
 import asyncio
-import hashlib
 import json
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
-from datetime import UTC, datetime
+from datetime import datetime
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Literal
@@ -26,7 +25,15 @@ from preflight.events import LastChange, NewerCommit
 from preflight.events.types import timestamp
 from preflight.interfaces.logins import without_logins
 from preflight.interfaces.target import Account, Target
-from preflight.notes.storage import JournalEntry, JournalLine, JournalTask, exchange, write_file
+from preflight.notes.storage import (
+    JournalEntry,
+    JournalLine,
+    JournalTask,
+    exchange,
+    is_plausible,
+    name_digest,
+    write_file,
+)
 from preflight.project.checkout import Checkout, find_edit
 from preflight.project.inventory.hosts import Place
 from preflight.system.threads import run_in_thread
@@ -39,7 +46,6 @@ if TYPE_CHECKING:
 _SHORT_HASH = 7
 _NO_NOTE = b"-"  # differs from every note, whereas an empty text would not be compared
 _GO_BACK = f"or {Advice.GO_BACK.format(warning=Warn.NEWER_COMMIT)}"
-_EARLIEST, _LATEST = datetime(1971, 1, 1, tzinfo=UTC), datetime(9000, 1, 1, tzinfo=UTC)
 
 
 class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
@@ -305,12 +311,12 @@ class ChangeTracker:
 
 def file_prefix(target: str) -> str:
     """Return how the files of a target's change notes begin. Targets may share an account."""
-    return f"change-{_digest([target])}-"
+    return f"change-{name_digest([target])}-"
 
 
 def file_name(target: str, note: ChangeNote) -> str:
     """Return the name of a target's last-change file for the playbook of ``note``."""
-    return f"{file_prefix(target)}{_digest([note.project, note.playbook])}.json"
+    return f"{file_prefix(target)}{name_digest([note.project, note.playbook])}.json"
 
 
 def decode_change_note(line: str) -> ChangeNote | None:
@@ -320,11 +326,6 @@ def decode_change_note(line: str) -> ChangeNote | None:
         if is_plausible(note.at):
             return note
     return None
-
-
-def is_plausible(moment: datetime) -> bool:
-    """Return whether a time that a target has stored can be shown in every time zone."""
-    return _EARLIEST < moment < _LATEST
 
 
 def last_change(account: Account) -> LastChange | None:
@@ -497,7 +498,3 @@ def _is_comparable(note: ChangeNote, project: str, checkout: Checkout) -> bool:
     if (note.project, note.folder) != (project, checkout.folder):
         return False
     return not (note.roots and checkout.roots and note.roots.isdisjoint(checkout.roots))
-
-
-def _digest(names: list[str]) -> str:
-    return hashlib.sha256(json.dumps(names).encode()).hexdigest()[:16]

@@ -15,8 +15,14 @@ from datetime import UTC, datetime, timedelta
 import msgspec
 from msgspec.structs import replace
 
-from preflight.notes.changes import file_prefix, is_plausible
-from preflight.notes.storage import JOURNAL_DAYS, JournalEntry, JournalLine, JournalTask
+from preflight.notes.storage import (
+    JOURNAL_DAYS,
+    JournalEntry,
+    JournalLine,
+    JournalTask,
+    is_plausible,
+    name_digest,
+)
 
 _MAX_LINE_BYTES = 32 * 1024  # so that one apply cannot push all others out
 _MAX_TEXT = 200
@@ -25,7 +31,7 @@ _decoder = msgspec.json.Decoder(JournalEntry)
 
 def journal_name(target: str) -> str:
     """Return the name of a target's journal. It must not look like that of a last-change file."""
-    return f"journal-{file_prefix(target).split('-')[1]}.ndjson"
+    return f"journal-{name_digest([target])}.ndjson"
 
 
 def journal_line(target: str, entry: JournalEntry) -> JournalLine:

@@ -6,10 +6,12 @@ The controller has its own record, so a note that cannot be read or written fail
 from __future__ import annotations
 
 import asyncio
+import hashlib
+import json
 from binascii import a2b_base64
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import Annotated, Literal, NamedTuple, TypeVar, cast
 
 import msgspec
@@ -22,6 +24,7 @@ T = TypeVar("T")
 JOURNAL_DAYS = 400
 JOURNAL_BYTES = 256 * 1024
 
+_EARLIEST, _LATEST = datetime(1971, 1, 1, tzinfo=UTC), datetime(9000, 1, 1, tzinfo=UTC)
 _MAX_HISTORY = 100
 _TIMEOUT_S = 15.0
 _CLOCK_MARGIN_S = 300
@@ -205,6 +208,16 @@ class JournalLine(NamedTuple):
     name: str
     text: str
     first_day: str  # such as 20270131
+
+
+def name_digest(names: list[str]) -> str:
+    """Return what stands for some names in the name of a file."""
+    return hashlib.sha256(json.dumps(names).encode()).hexdigest()[:16]
+
+
+def is_plausible(moment: datetime) -> bool:
+    """Return whether a time that a target has stored can be shown in every time zone."""
+    return _EARLIEST < moment < _LATEST
 
 
 def latest(entries: Iterable[T]) -> tuple[T, ...]:
