@@ -215,6 +215,8 @@ async def _screen(
 
 def _bad_news(status: TargetStatus) -> Iterator[BadNews]:
     """Yield what is wrong according to the two answers that ``preflight status`` gives."""
+    # Staff must not read that a screen shows a slide, only because its faults are excused.
+    status = replace(status, host=replace(status.host, out_of_service=""))
     condition, sighting, health = condition_of(status), status.sighting, status.measured_health
     if condition in (Condition.OFFLINE, Condition.NO_LOGIN):
         kind = "offline" if condition is Condition.OFFLINE else "no_login"

@@ -8,6 +8,7 @@ from preflight.history.findings import Assessment, Cause, Uncertainty
 from preflight.history.target_history import TargetHistory
 from preflight.kiosk.media import RULES
 from preflight.kiosk.schedule_words import describe_schedule
+from preflight.project.inventory.hosts import Host
 from preflight.records.last_seen import Sighting
 from preflight.slides import SlideList, _bad_news, _list_slides, _Rejection, _with_failures_among
 from preflight.status.targets import TargetStatus
@@ -57,11 +58,13 @@ def test_file_of_another_format_is_not_called_damaged(name, is_damaged):
 
 
 @pytest.mark.parametrize("other_errors", [[], ["the disk is full"]])
-def test_rejection_is_no_bad_news_and_hides_no_other_failure(other_errors):
+@pytest.mark.parametrize("out_of_service", ["", "in repair"])
+def test_rejection_is_no_bad_news_and_hides_no_other_failure(other_errors, out_of_service):
     at = "2027-03-02T11:15:00.000000Z"
     rejection = Uncertainty(Cause.FAILED, "site.yml", at=at, detail="damaged")
     assessment = Assessment(playbooks={"site.yml": at}, uncertainties=[rejection])
-    status = TargetStatus(None, Sighting(), TargetHistory(), assessment=assessment)
+    host = Host(name="north", out_of_service=out_of_service)
+    status = TargetStatus(host, Sighting(), TargetHistory(), assessment=assessment)
     others = [Uncertainty(Cause.FAILED, at=at, detail=error) for error in other_errors]
     bad_news = _bad_news(_with_failures_among(others, status, "site.yml"))
     assert [news.detail for news in bad_news] == other_errors
