@@ -465,10 +465,15 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         unchanged = [i for i in found if _is_active(lines[i]) and not self._equals(lines[i])]
         if unchanged:
             other = unchanged[0] + 1
-            hint = (
-                "write match: all to replace every match; to keep that line, "
-                "narrow the pattern, or write match: last"
-            )
+            keyword = keyword_of(self.line)
+            adds_up = self.format is not None and keyword in self.format.adds_up
+            if adds_up and keyword_of(lines[unchanged[0]]) == keyword:
+                hint = "both lines take effect: write match: all to replace it, or else match: last"
+            else:
+                hint = (
+                    "write match: last for Ansible's behaviour, or narrow the pattern; "
+                    "match: all overwrites every match"
+                )
             message = f"line {other} matches too, but stays as it is: {hint}"
             warnings.append(NamedWarning(Warn.AMBIGUOUS_LINE, message, is_advisory=True))
 

@@ -130,3 +130,14 @@ def test_advice_for_latest_packages_covers_a_list_and_the_whole_system(tmp_path)
         {"system_package": {"upgrade": True}},
     )
     site.run("validate", "site.yml")
+
+
+def test_first_remedy_for_lines_that_add_up_takes_the_old_value_away(tmp_path):
+    site = Site(tmp_path)
+    params = {"path": "sshd_config", "like": "AllowUsers *", "line": "AllowUsers deploy"}
+    site.write("sshd_config", "AllowUsers deploy curator\nAllowUsers deploy\n")
+    site.playbook({"file_line": params})
+    remedy = re.findall(r"match: (\w+)", " ".join(site.apply().split()))[0]
+    site.playbook({"file_line": params | {"match": remedy}})
+    site.apply()
+    assert "curator" not in site.read("sshd_config")
