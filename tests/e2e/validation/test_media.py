@@ -80,8 +80,7 @@ def test_bad_list_is_named(site, folders, problem):
     site.write("preflight.yml", "inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
     kiosk = KIOSK | {"with": {"media_folder": folders}, "ignore_warnings": ["media_unplayable"]}
     site.playbook(kiosk, become=True)
-    code = 0 if "gone" in folders else 2  # as for a single folder, which a clone may lack
-    assert problem in " ".join(site.run("validate", "site.yml", code=code).split())
+    assert problem in " ".join(site.run("validate", "site.yml", code=2).split())
 
 
 def test_a_sync_of_the_users_takes_no_list(site):

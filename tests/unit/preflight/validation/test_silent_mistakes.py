@@ -19,7 +19,10 @@ def warnings(folder, tasks):
 @pytest.mark.parametrize(
     ("expression", "expected"),
     [
-        ("lang | default([]) | join(' ')", "lang is a string, so join separates"),
+        (
+            "lang | default([]) | join(' ')",
+            "lang is a string, so a loop or a list filter",
+        ),
         ("[[lang, z] | join(','), page | join(',')]", None),
         ("z * 2", "write z | float"),
         ("facts.os.famly | d('x')", "did you mean 'family'"),

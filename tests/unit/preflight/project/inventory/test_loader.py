@@ -246,7 +246,7 @@ def test_variables_are_merged_from_low_to_high(tmp_path: Path) -> None:
         (30, "", ""),
         (False, "true", True),
         (True, "false", False),
-        (True, "1", "1"),
+        (True, "1", 1),
         (True, "maybe", "maybe"),
         ("30", "40", "40"),
         (None, "40", "40"),
