@@ -312,10 +312,13 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         if not self.playbook_name.startswith(".preflight/"):  # a command has no playbook to edit
             warnings += lost_become(self.playbook, self.project, self.plans)
         warnings += mistake_warnings(self.project, self.plans)
-        if any(task.is_command for task in self.playbook.tasks):
+        builtin_tasks = (
+            t for t in self.playbook.tasks if is_builtin(t.module, self.discovery.names)
+        )
+        if commands := [task for task in builtin_tasks if BUILTINS[task.module].is_command]:
             from preflight.validation.blank_commands import blank_command_warnings
 
-            warnings += blank_command_warnings(self.playbook, self.plans)
+            warnings += blank_command_warnings(commands, self.plans)
         warnings += self.conflicts.warnings
         warnings += self.playbook.role_warnings
         warnings += encrypted_variables(self.playbook, self.project, self.plans)

@@ -4,19 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from preflight.modules import BUILTINS
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.model import Playbook
-from preflight.run.inputs.blank_paths import BlankPaths, is_templated_command
+from preflight.project.playbook.model import TaskSpec
+from preflight.run.inputs.blank_paths import BlankPaths, has_own_placeholders
 from preflight.validation.prerender import certain_items
 from preflight.warnings import NamedWarning
 
 
 def blank_command_warnings(
-    playbook: Playbook, plans: Sequence[TargetPlan]
+    commands: Sequence[TaskSpec], plans: Sequence[TargetPlan]
 ) -> Iterator[NamedWarning]:
     """Judge by the values that all targets share. The run judges the others."""
-    commands = [task for task in playbook.tasks if is_templated_command(task)]
+    commands = [task for task in commands if has_own_placeholders(task)]
     if not (commands and plans):
         return
     renderer = OfflineRenderer.shared_by(plans)
@@ -27,7 +28,8 @@ def blank_command_warnings(
             if not all(param.is_known for param in params.values()):
                 continue
             args = {name: param.value for name, param in params.items()}
-            warning = paths.in_command(index, args, is_windows=False)
-            if warning and paths.in_command(index, args, is_windows=True):  # it may be either
+            powershell = BUILTINS[task.module].runs_powershell
+            warning = paths.in_command(index, args, powershell=powershell)
+            if warning and paths.in_command(index, args, powershell=True):  # as on Windows
                 yield task.warning(warning)
                 break

@@ -277,11 +277,6 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         return any(action.in_roles for action in self.actions)
 
     @property
-    def is_command(self) -> bool:
-        """Whether the task runs a program or a script."""
-        return self.module in ("shell", "powershell")
-
-    @property
     def tolerates_failure(self) -> bool:
         """Whether the task or an enclosing action has ``ignore_errors``."""
         return self.ignore_errors or any(action.ignore_errors for action in self.actions)

@@ -23,9 +23,9 @@ _FIX = (
 )
 
 
-def is_templated_command(spec: TaskSpec) -> bool:
-    """Return whether a task is a user's command with placeholders."""
-    return spec.is_command and has_template(spec.params) and not is_builtin_action(spec.file.parent)
+def has_own_placeholders(spec: TaskSpec) -> bool:
+    """Return whether a task has placeholders that the user has written."""
+    return has_template(spec.params) and not is_builtin_action(spec.file.parent)
 
 
 def _marked(template: object, value: object, scope: Scope) -> object:
@@ -67,15 +67,15 @@ class BlankPaths:
                 message = f"{problem}, and the task would delete the wrong files: {_FIX}"
                 raise PreflightError(Reason.TEMPLATE_ERROR, message)
 
-    def in_command(self, index: int, args: Args, *, is_windows: bool) -> NamedWarning | None:
+    def in_command(self, index: int, args: Args, *, powershell: bool) -> NamedWarning | None:
         """Return the warning if an item of ``shell`` or ``powershell`` has such a path."""
-        from preflight.run.inputs.blank_commands import blank_path_in  # it imports Jinja
+        from preflight.scripting.blank_commands import blank_path_in  # it imports Jinja
 
         scope = self._item_scope(index)
         marked = {name: _marked(self._spec.params.get(name), args[name], scope) for name in args}
         if marked == args:
             return None
-        found = blank_path_in(marked, powershell=is_windows or self._spec.module == "powershell")
+        found = blank_path_in(marked, powershell=powershell)
         if found is None:
             return None
         problem = f"{found.name or 'a placeholder'} is blank in a path for {found.program}"

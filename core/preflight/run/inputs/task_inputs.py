@@ -106,7 +106,9 @@ class TaskInputs:
         self.secrets: dict[str, None] = {}
         """The names of the secrets that the task has used so far, in any of its fields."""
         self.scope = self._tracking_results(scope).tracking_secrets(self.secrets)
-        self.items = TaskItems(spec, self.scope)
+        self.items = TaskItems(
+            spec, self.scope, is_command=module.is_command, runs_powershell=module.runs_powershell
+        )
         self.source_watch = SourceWatch()
         self.source_files: dict[str, str] = {}
         """The digests of the files in source folders, by which a refusal names them."""

@@ -36,8 +36,17 @@ class _RenderedTemplate(NamedTuple):
 class TaskItems:
     """Renders the items of one task on one target. Every method may raise ``PreflightError``."""
 
-    def __init__(self, spec: TaskSpec, scope: Scope) -> None:
+    def __init__(
+        self,
+        spec: TaskSpec,
+        scope: Scope,
+        *,
+        is_command: bool = False,
+        runs_powershell: bool = False,
+    ) -> None:
         self._spec = spec
+        self._is_command = is_command
+        self._runs_powershell = runs_powershell
         self.is_loop = spec.for_each is not None
         self.secrets: dict[str, None] = {}
         """The names of the secrets that have reached the module, in params or templates."""
@@ -89,13 +98,14 @@ class TaskItems:
         self, index: int, args: dict[str, object], *, is_windows: bool
     ) -> NamedWarning | None:
         """Return the warning if a user's command would delete at a path with a blank part."""
-        if not self._spec.is_command:
+        if not self._is_command:
             return None
-        from preflight.run.inputs.blank_paths import is_templated_command
+        from preflight.run.inputs.blank_paths import has_own_placeholders
 
-        if not is_templated_command(self._spec):
+        if not has_own_placeholders(self._spec):
             return None
-        return self._blank_paths.in_command(index, args, is_windows=is_windows)
+        powershell = is_windows or self._runs_powershell
+        return self._blank_paths.in_command(index, args, powershell=powershell)
 
     @cached_property
     def _blank_paths(self) -> BlankPaths:

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from preflight.run.inputs.blank_commands import blank_path_in
 from preflight.run.inputs.blank_paths import _marked
+from preflight.scripting.blank_commands import blank_path_in
 from preflight.templating.scope import Scope
 from preflight.templating.template import render
 from tests.support.command import preflight
