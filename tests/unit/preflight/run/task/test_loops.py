@@ -94,6 +94,9 @@ class BatchModule(PerItemModule):
 
     check_items, apply_items = PluginModule.check_items, PluginModule.apply_items
 
+    async def verify_items(self, windows_of, ctx, options):
+        pass
+
     async def batching(self, ctx):
         return "together"
 
@@ -119,6 +122,9 @@ class BatchModule(PerItemModule):
 
 
 class UnbatchedPlugin(BatchModule):
+    async def verify_items(self, windows_of, ctx, options):
+        pass
+
     async def batching(self, ctx):
         return "none"
 
