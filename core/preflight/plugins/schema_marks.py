@@ -40,12 +40,18 @@ class SchemaMarks:
     def __bool__(self) -> bool:
         return self._has_secrets or self._has_deprecations
 
-    def secrets(self, values: Mapping[str, object]) -> Iterator[str]:
-        """Yield the strings and numbers in or below a ``writeOnly`` or ``password`` value."""
+    def secrets(self, values: Mapping[str, object], *, with_unknown: bool = True) -> Iterator[str]:
+        """Yield the strings and numbers in or below a ``writeOnly`` or ``password`` value.
+
+        ``with_unknown`` adds those of rejected keys, each of which may be a misspelled secret.
+        """
         if self._has_secrets:
             for path, value, nodes in self._walk((), dict(values), [self._root]):
                 if any(_is_secret(node) for node, _ in nodes):
                     yield from (text for _, text in _scalars(path, value))
+                elif with_unknown:
+                    unknown = [it for key, it in as_dict(value).items() if _is_unknown(key, nodes)]
+                    yield from (text for _, text in _scalars(path, unknown))
 
     def passwords(self, values: Mapping[str, object]) -> Iterator[tuple[KeyPath, str]]:
         """Yield the strings and numbers with the format ``password``, and where they are."""
@@ -113,6 +119,12 @@ def key_name(path: KeyPath) -> str:
 
 def _is_secret(node: _Node) -> bool:
     return node.get("writeOnly") is True or node.get("format") == "password"
+
+
+def _is_unknown(key: str, nodes: list[tuple[_Node, bool]]) -> bool:
+    """Return whether a subschema forbids a key, and none describes it."""
+    schemas = [it for node, _ in nodes for it in _of_member(node, key) if it is not None]
+    return bool(schemas) and all(schema is False for schema in schemas)
 
 
 def _of_member(node: _Node, key: str | int) -> list[object]:

@@ -45,3 +45,9 @@ def test_the_sdk_declares_both_kinds_of_secret():
     marks, values = SchemaMarks(schema_of(Params)), {"code": "1234", "entry": "5678"}
     assert list(marks.secrets(values)) == ["1234", "5678"]
     assert list(marks.passwords(values)) == [(("entry",), "5678")]
+
+
+@pytest.mark.parametrize(("pin", "found"), [(SECRET, ["1234"]), ({}, [])])
+def test_an_unknown_key_is_secret_if_the_schema_has_secrets(pin, found):
+    marks = SchemaMarks({"properties": {"pin": pin, "room": {}}, "additionalProperties": False})
+    assert list(marks.secrets({"pni": "1234", "room": "east"})) == found
