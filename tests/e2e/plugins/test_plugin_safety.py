@@ -247,3 +247,24 @@ def test_a_timeout_in_the_second_check_leaves_the_task_changed(folder):
         declarations=SETTINGS,
     )
     assert [it["status"] for it in events(run(folder), "task_finished")] == ["ok", "changed"]
+
+
+def test_the_flag_follows_a_renamed_task_until_it_has_succeeded(folder):
+    params = {"apply": "ApplyResult(error='no' * (not ctx.interrupted))"}
+    write(folder, task(params))
+    assert run(folder).code == 1
+    other = task({}, name="Other")
+    write(folder, other, task(params, name="Skipped", when="1 == 2"))
+    assert run(folder).code == 0
+    write(folder, other, task(params, name="Renamed"))
+    assert traced(folder).code == 0
+    assert [params.get("interrupted") for _, params in calls(folder)] == [None, None, True, True]
+    assert run(folder).code == 1
+
+
+def test_plugin_run_keeps_no_secret_under_a_misspelled_name(folder):
+    write(folder, declarations=SCHEMA + "    params_schema['additionalProperties'] = False")
+    flags = "--params", json.dumps({"pni": PIN}), "-t", "a"
+    outcome = preflight(folder, "plugin", "run", "probe", *flags)
+    assert (outcome.code != 0, "pni" in outcome.out + outcome.err) == (True, True)
+    assert_nowhere(folder, outcome, PIN)

@@ -8,20 +8,21 @@ A command also leaves a mark on the target, for other checkouts: see ``modules/u
 marks here cover every module, a target that cannot store one, and the state of earlier releases.
 
 A plugin's task has a mark even without a guard path. It lists the task's items instead, and the
-plugin receives it as ``interrupted``.
+plugin receives it as ``interrupted``. This mark follows a task that was renamed and not edited.
 
 In these cases, the marks here do not count although the command did not succeed:
 
 - the command never started, because its program or ``working_dir`` was missing;
 - the failure was ignored;
-- the task was renamed, or has no name and was moved, so that it counts as a new task;
+- a task with a guard path was renamed, or any unnamed task was moved, so that it counts as new;
 - another run is still writing the file.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from preflight.events import (
@@ -40,12 +41,32 @@ class HalfMadePaths:
     """Converts between the marks in state files and the progress of this run.
 
     ``guard_paths`` maps the keys of tasks to the digests of their guard paths, as written.
+    ``plugin_tasks`` has the definitions of the plugins' other tasks.
     ``is_alive`` says whether the run that owns a mark is still going on.
     """
 
-    def __init__(self, guard_paths: Mapping[str, str], is_alive: Callable[[str], bool]) -> None:
-        self.guard_paths = guard_paths
+    def __init__(
+        self,
+        guard_paths: Mapping[str, str],
+        plugin_tasks: Mapping[str, str],
+        is_alive: Callable[[str], bool],
+    ) -> None:
+        self.guard_paths = {**guard_paths, **dict.fromkeys(plugin_tasks, "")}
+        self._plugin_tasks = plugin_tasks
         self._is_alive = is_alive
+
+    def follow_renames(self, state: PlaybookState, tasks: Container[str]) -> PlaybookState:
+        """Give the marks of plugins' tasks that have left ``tasks`` to those defined alike."""
+        if not self._plugin_tasks:
+            return state
+        marks = dict(state.half_applied())
+        left = {partial.definition: partial for key, partial in marks.items() if key not in tasks}
+        renamed = {
+            key: left[definition]
+            for key, definition in self._plugin_tasks.items()
+            if definition in left and key not in marks
+        }
+        return replace(state, in_progress=state.in_progress | renamed) if renamed else state
 
     def load(
         self, progress: TargetProgress, state: PlaybookState, others: Iterable[OtherState]
@@ -100,6 +121,7 @@ class HalfMadePaths:
             creates=self.guard_paths[task],
             owner=owner,
             incomplete_paths=paths.remaining(),
+            definition=self._plugin_tasks.get(task, UNSET),
         )
 
 

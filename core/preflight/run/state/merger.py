@@ -88,7 +88,7 @@ class StateMerger:
         path, state = file.path, file.read()
         if state.playbook not in ("", self._playbook):
             raise ConfigError(f"{path} holds the state of {state.playbook}: specify another file")
-        return state
+        return self._half_made.follow_renames(state, self._tasks)
 
     def other_states(self, target: str) -> list[OtherState]:
         """Return the states that other playbooks have for the target."""

@@ -16,7 +16,8 @@ class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
 
     ``incomplete_paths`` holds their digests, oldest first. ``owner`` identifies the run that
     started the command, until the command ends. For a plugin's task without a guard path,
-    ``creates`` is empty, and the digests are those of its items.
+    ``creates`` is empty, the digests are those of its items, and ``definition`` finds the task
+    after a rename.
 
     Earlier releases and retried runs may name no paths. Then all items but the indexes in
     ``finished_items`` are distrusted, if ``creates`` is the digest of the task's path as written.
@@ -26,6 +27,7 @@ class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
     finished_items: list[int] = []
     owner: str = ""
     incomplete_paths: list[str] | None = None
+    definition: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class UnfinishedWork(msgspec.Struct, frozen=True, kw_only=True):

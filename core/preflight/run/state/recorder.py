@@ -55,7 +55,7 @@ from preflight.run.state.model import PartialApply, TaskState, UnfinishedWork
 from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.run.state.progress import Backlog, TargetProgress
 from preflight.run.state.removed_tasks import Definitions
-from preflight.run.state.triggers import Handlers, approved_causes
+from preflight.run.state.triggers import Handlers, approved_causes, definition_of
 from preflight.warnings import NamedWarning, Warn, WarningPolicy
 
 _PAUSE_FACTOR = 50  # background writes use at most a fiftieth of the time
@@ -105,9 +105,13 @@ class StateRecorder:
         # The mark of a plugin's task without a path is only a hint, so a change need not have it.
         self._guarded = frozenset(key for key, it in guard_paths.items() if it.path is not None)
         self.tracked_tasks = self._guarded.union(self._handlers.by_cause)
-        path_digests = dict.fromkeys(guard_paths, "")
-        path_digests |= {key: digests.of_value(guard_paths[key].path) for key in self._guarded}
-        self._half_made = HalfMadePaths(path_digests, self._is_alive)
+        path_digests = {key: digests.of_value(guard_paths[key].path) for key in self._guarded}
+        plugin_tasks = {
+            key: definition_of(task, digests)
+            for key, task in self._tasks.items()
+            if key in guard_paths and key not in self._guarded
+        }
+        self._half_made = HalfMadePaths(path_digests, plugin_tasks, self._is_alive)
         self._files = StateMerger(
             paths,
             playbook,

@@ -20,17 +20,17 @@ def keeps_due_items(task: TaskSpec) -> bool:
     return is_looped_handler and task.reads.keys().isdisjoint(task.on_change)
 
 
+def definition_of(task: TaskSpec, digests: Digests) -> str:
+    """Return the digest by which a task is found again after a rename."""
+    inputs = [action.inputs.given for action in task.actions]
+    return digests.of_value([task.module, task.params, task.for_each, *inputs])
+
+
 class Handlers:
     def __init__(self, tasks: Sequence[TaskSpec], digests: Digests) -> None:
         self._tasks = {task.key: task for task in tasks if task.on_change}
         self.builtin_steps = BuiltinSteps.of(tasks)
-        self._definitions = {
-            key: digests.of_value(
-                [task.module, task.params, task.for_each]
-                + [action.inputs.given for action in task.actions]
-            )
-            for key, task in self._tasks.items()
-        }
+        self._definitions = {key: definition_of(task, digests) for key, task in self._tasks.items()}
         self.by_cause: dict[str, list[str]] = {}
         """The keys of the handlers that each task triggers."""
         for task in self._tasks.values():
