@@ -169,9 +169,12 @@ def _decode(data: bytes) -> Descriptor:
 
 def become_refusal(plugin: str) -> str:
     """Return the error for a task with ``become`` whose plugin does not support it."""
+    from preflight.plugins.extensions import BECOME  # most runs have no plugin
+
     return (
         f"{plugin} is a plugin, and plugins cannot use become unless they declare it "
-        f"({Reason.PLUGIN_BECOME}): set 'become: false', or supports_become = True in the plugin"
+        f"({Reason.PLUGIN_BECOME}): set 'become: false', or have the plugin list the "
+        f"capability {BECOME} (in Python, supports_become = True)"
     )
 
 

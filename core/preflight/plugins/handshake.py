@@ -131,6 +131,8 @@ async def _initialize(
             f"{path} reports the name {handshake.name!r}, expected {plugin.name!r}: "
             "rename the plugin or its file",
         )
+    if handshake.schema_warning:
+        connection.warnings.warn(handshake.schema_warning)
     return handshake
 
 

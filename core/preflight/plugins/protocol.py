@@ -124,6 +124,7 @@ class Handshake(msgspec.Struct, frozen=True, kw_only=True):
     max_message_bytes: int
     params_schema: dict[str, object] | None = None
     config_schema: dict[str, object] | None = None
+    schema_warning: str = ""  # why the schemas that it sent are ignored
     applies_together: bool = False  # it wants no recheck batches, since its own may be atomic
 
     def has(self, capability: str) -> bool:
@@ -193,6 +194,7 @@ def read_handshake(
         max_message_bytes=limit if is_int(limit) and limit > 0 else DEFAULT_LIMIT,
         params_schema=params_schema,
         config_schema=_schema(response, "config_schema", offered),
+        schema_warning=schema_warning(response) if PARAMS_SCHEMA in capabilities else "",
         applies_together=response.get("applies_together") is True,
     )
 
@@ -203,6 +205,17 @@ def needs_later_version(exc: BaseException | None) -> bool:
         is_about_version = exc.code == NO_COMMON_VERSION or _ABOUT_VERSIONS.search(exc.message)
         return bool(is_about_version and _MENTIONS_LATER_VERSION.search(exc.message))
     return isinstance(exc, LaterVersionError)
+
+
+def schema_warning(response: dict[str, object]) -> str:
+    """Describe the schemas that a handshake has without their capability, or return ""."""
+    sent = [name for name in ("params_schema", "config_schema") if response.get(name)]
+    if not sent or PARAMS_SCHEMA in as_list(response.get("capabilities")):
+        return ""
+    return (
+        f"preflight ignores the plugin's {' and '.join(sent)}, and so masks no password there: "
+        f'add "{PARAMS_SCHEMA}" to the capabilities in the result of initialize'
+    )
 
 
 def _schema(response: dict[str, object], name: str, offered: set[str]) -> dict[str, object] | None:

@@ -195,7 +195,8 @@ def _require_become(plugin: DiscoveredPlugin, flag: str) -> None:
     if result.handshake is not None and not result.handshake.has(BECOME):
         raise ConfigError(
             f"plugin {plugin.name} does not declare that it supports become: "
-            f"set supports_become = True in the plugin, or omit {flag}"
+            f"have it list the capability {BECOME} (in Python, supports_become = True), "
+            f"or omit {flag}"
         )
 
 

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.plugins.test_plugin_verify import verify
+from tests.support.probe_plugin import write
 
 PLUGIN = """\
 #!/usr/bin/env python3
@@ -97,3 +98,24 @@ def test_script_that_only_reads_may_be_left_out(tmp_path: Path) -> None:
     answers = json.dumps([{**STATUS, "stdout": "stopped"}])
     code, report = run(tmp_path, {}, "--strict", "--answers", answers)
     assert code == 0, report
+
+
+def verify_probe(folder: Path, params: object, *arguments: str) -> tuple[int, str]:
+    write(folder)
+    path = folder / "plugins/preflight-plugin-probe"
+    completed = verify(folder, path, "--params", json.dumps(params), *arguments)
+    return completed.returncode, completed.stdout
+
+
+def test_check_that_writes_and_reports_no_change_fails(tmp_path: Path) -> None:
+    check = "handle.put_file('/page', b'new') or CheckResult(False)"
+    code, report = verify_probe(tmp_path, {"check": check})
+    assert (code, "FAILED V2-IM-02" in report) == (1, True), report
+    assert "--params that need a change" not in report
+
+
+@pytest.mark.tier("full")
+def test_plugin_without_operations_passes_as_untested(tmp_path: Path) -> None:
+    code, report = verify_probe(tmp_path, {}, "--strict")
+    assert code == 0, report
+    assert "was not tested: check and apply used no handle operation" in report

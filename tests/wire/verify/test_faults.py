@@ -98,6 +98,7 @@ def test_abort_leaves_no_process(tmp_path: Path) -> None:
 def test_unspecified_behaviour_is_not_a_failure(tmp_path: Path) -> None:
     verdicts = run_kit(write_faulty_plugin(tmp_path, "base protocol only"))
     assert ids_with(verdicts, "failed") == []
+    assert 'add "preflight-tui/params-schema"' in verdicts["V2-HS-04"].seen
     assert verdicts["V2-ID-02"].status == verdicts["V2-FR-05"].status == "n/a"
     assert verdicts["V2-CO-02"].status == verdicts["V2-KO-01"].status == "passed"
 

@@ -140,6 +140,7 @@ class Baseline(msgspec.Struct, frozen=True, kw_only=True):
     still_needs_change: bool
     state: dict[str, bytes] | None
     scripts: ScriptLog
+    is_unobserved: bool = False  # whatever the plugin did, it did out of sight
 
 
 class CancelOutcome(msgspec.Struct, frozen=True, kw_only=True):
@@ -254,7 +255,9 @@ class Kit:
         """Keep the given values that a schema marks as secret out of the report."""
         given = {"params_schema": self.call_args(self.args or {}), "config_schema": self.config}
         for name, schema in self.schemas().items():
-            for secret in SchemaMarks(schema).secrets(given[name]):
+            # Params that include the config have keys that their schema need not know.
+            is_merged = name == "params_schema" and given[name] != (self.args or {})
+            for secret in SchemaMarks(schema).secrets(given[name], with_unknown=not is_merged):
                 PROCESS_SECRETS.hide(secret)
 
     def offers(self, capability: str) -> bool:

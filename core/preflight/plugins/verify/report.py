@@ -13,6 +13,10 @@ from preflight.plugins.verify.requirements import BASELINE_ID, GROUPS
 from preflight.plugins.verify.runner import Status, Verdict
 from preflight.text import escape_controls
 
+_NO_OPERATIONS = (
+    "check and apply used no handle operation, so any file that they opened and any program that "
+    "they started was on the controller"
+)
 _NOT_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
 
@@ -91,8 +95,17 @@ def summary(verdicts: Sequence[Verdict]) -> str:
     passed, failed = count(verdicts, "passed"), count(verdicts, "failed")
     message = f"{passed} of {passed + failed} applicable requirements passed"
     message += f", {count(verdicts, 'n/a')} do not apply"
-    reason = untested_reason(verdicts)
+    reason = _unjudged_reason(verdicts)
     return f"{message}; its effect on the target was not tested: {reason}" if reason else message
+
+
+def _unjudged_reason(verdicts: Sequence[Verdict]) -> str:
+    """Like :func:`untested_reason`, but with the reason that must not fail ``--strict``.
+
+    A plugin that never uses the handle may be correct: it may only call a network API.
+    """
+    is_unobserved = any(verdict.is_unobserved for verdict in verdicts)
+    return untested_reason(verdicts) or (_NO_OPERATIONS if is_unobserved else "")
 
 
 def untested_reason(verdicts: Sequence[Verdict]) -> str:
@@ -115,7 +128,7 @@ def as_data(verdicts: Sequence[Verdict]) -> dict[str, object]:
     """Return the report as JSON-compatible data."""
     return {
         **_totals(verdicts),
-        "work_not_judged": untested_reason(verdicts),
+        "work_not_judged": _unjudged_reason(verdicts),
         "unanswered_scripts": _unanswered_scripts(verdicts),
         "groups": {group: _totals(verdicts, group) for group in GROUPS.values()},
         "requirements": [

@@ -59,6 +59,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     is_inconclusive: bool = False
     blocked_by: str = ""
     has_failed_script: bool = False  # that of --reset or --look
+    is_unobserved: bool = False  # see Baseline
     unanswered_scripts: frozenset[str] = frozenset()
     frames: list[str] = []
 
@@ -216,7 +217,10 @@ def _evaluate(
         return Verdict(requirement=requirement, status="n/a", seen=f"{exc}{kit.caveat}")
     except ConformanceError as exc:
         return _verdict_after_failure(exc, kit, requirement)
-    return Verdict(requirement=requirement, status="passed", seen=kit.note)
+    is_unobserved = kit.baseline is not None and kit.baseline.is_unobserved
+    return Verdict(
+        requirement=requirement, status="passed", seen=kit.note, is_unobserved=is_unobserved
+    )
 
 
 def _verdict_after_failure(error: ConformanceError, kit: Kit, requirement: Requirement) -> Verdict:

@@ -6,7 +6,7 @@ import json
 from typing import cast
 
 from preflight.plugins.extensions import PARAMS_SCHEMA
-from preflight.plugins.protocol import is_int
+from preflight.plugins.protocol import is_int, schema_warning
 from preflight.plugins.verify.conversation import (
     ConformanceError,
     require_error,
@@ -56,6 +56,8 @@ def types(kit: Kit) -> None:
     if "max_message_bytes" in reported and kit.limit <= 0:
         limit = json.dumps(reported["max_message_bytes"])
         raise ConformanceError(f"max_message_bytes is not a positive integer: {limit}")
+    if warning := schema_warning(reported):
+        kit.note = f"warning: {warning}"
 
 
 def no_overlap(kit: Kit) -> None:

@@ -8,7 +8,12 @@ from collections.abc import Sequence
 from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.extensions import DEVICE
 from preflight.plugins.protocol import DeviceInfo
-from preflight.plugins.verify.conversation import CallOutcome, ConformanceError, Conversation
+from preflight.plugins.verify.conversation import (
+    CallOutcome,
+    ConformanceError,
+    Conversation,
+    Violation,
+)
 from preflight.plugins.verify.kit import (
     Baseline,
     InconclusiveError,
@@ -18,6 +23,7 @@ from preflight.plugins.verify.kit import (
     Scenario,
 )
 
+_READ_ONLY_ID = "V2-IM-02"
 _RESET = "--reset SCRIPT, to undo the change that an earlier scenario made"
 _INTERRUPTED_NOTE = (
     'the run after an interrupted apply got "interrupted": true. Only a run from the same checkout '
@@ -30,20 +36,29 @@ def record_baseline(kit: Kit) -> None:
     if kit.offers(DEVICE) and not _is_device(kit):
         raise NotApplicableError("it needs a device: add a mock to the inventory, and specify -t")
     with kit.ready() as conversation:
+        before = kit.state()
         checked = _succeed(conversation, kit, "check")
         if checked.result.get("needs_change") is False:
+            if changed := _difference(before, kit.state()):
+                message = f"check changed {changed}"
+                if not kit.caveat:  # otherwise a script that did not run may have undone it
+                    failure = Violation(message, conversation.log.frames)
+                    kit.monitor.violations.setdefault(_READ_ONLY_ID, failure)
+                raise NotApplicableError(message)
             hint = "--params that need a change" if kit.target.is_resettable else _RESET
             raise NotApplicableError(f"check finds nothing to do: specify {hint}")
         applied = _succeed(conversation, kit, "apply")
         state = kit.state()
         scripts = kit.target.scripts.finished(kit.target.writes())
         still_needs_change = _succeed(conversation, kit, "check").result["needs_change"]
+        is_watched = _is_device(kit) or (kit.target.is_real and state is not None)
         kit.baseline = Baseline(
             check_ops=checked.op_count,
             apply_ops=applied.op_count,
             still_needs_change=still_needs_change is True,
             state=state,
             scripts=scripts,
+            is_unobserved=not (checked.op_count or applied.op_count or is_watched),
         )
     kit.note = kit.generated_note
 
@@ -177,7 +192,7 @@ def _difference(old: dict[str, bytes] | None, new: dict[str, bytes] | None) -> s
 
 SCENARIOS: dict[str, Scenario] = {
     "V2-IM-01": record_baseline,
-    "V2-IM-02": check_is_read_only,
+    _READ_ONLY_ID: check_is_read_only,
     "V2-IM-03": converges,
     "V2-IM-04": apply_again,
     "V2-KO-01": killed_anywhere,
