@@ -101,6 +101,11 @@ def _print_changes(project: Path, lists: ChangeLists, args: Namespace) -> None:
         print_error("no changes yet: add --refresh for the applies that were not run from here")
     if note:
         print_error(note)
+    if args.words and lists.has_journal_rows(rows):
+        print_error(
+            "journals have no paths, so the search could not be applied to their entries: "
+            "all of them are listed"
+        )
     if not args.refresh and (unread := lists.count_unread(rows)):
         applies_text = "1 apply" if unread == 1 else f"{unread} applies"
         print_error(f"the tasks of {applies_text} from elsewhere are missing: add --refresh")

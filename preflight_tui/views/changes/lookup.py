@@ -95,6 +95,10 @@ class ChangeLists:
         stubs = (row for row in rows if row.task is _UNKNOWN_TASKS)
         return len({row.apply for row in stubs if row.at > self._journals.read_at(row.machine)})
 
+    def has_journal_rows(self, rows: Sequence[ChangeRow]) -> bool:
+        """Return whether any of ``rows`` is from a journal, and so matches all words."""
+        return not set(self.journal_applies).isdisjoint(row.apply for row in rows)
+
     def search_note(
         self, words: Sequence[str], machines: Collection[str] | None, since: str, until: str
     ) -> str:
