@@ -1,24 +1,27 @@
 """Find the applies that have come to a run's targets after it, while it waits for others.
 
 This checkout's applies are in its records. Those of other checkouts show in the last-change files
-of the finished targets, which takes a login to each.
+of the finished targets, which takes a login to each. A run that had finished none when its first
+late target came on asks the playbook's other machines too.
 """
 
 from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime
-from functools import partial
+from functools import cached_property, partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from preflight.engine.note_settings import retried_apply
 from preflight.engine.preparation import Prepared
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import (
+    Diagnostic,
     Event,
     LastChange,
     RunStarted,
@@ -28,8 +31,10 @@ from preflight.events import (
     decode,
 )
 from preflight.history.past_applies import past_applies
-from preflight.notes.changes import ChangeNote, decode_change_note
+from preflight.interfaces.target import Notice, Target
+from preflight.notes.changes import ChangeNote, ChangeSettings, decode_change_note
 from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.targets import PlaybookTargets
 from preflight.records.run_folders import PastRun, RecordReader, list_runs
 from preflight.request import load_request
 from preflight.run.context import RunContext
@@ -50,18 +55,21 @@ class LaterApply(NamedTuple):
 class Survey(NamedTuple):
     """What has become of the targets."""
 
-    asked: frozenset[str] = frozenset()  # the finished targets
-    answered: frozenset[str] = frozenset()
+    is_unanswered: bool = False  # machines were asked, in vain
+    answered: frozenset[str] = frozenset()  # of the finished targets
     changes: Sequence[LaterApply] = ()  # of finished targets, with any playbook
     # The other targets, if a run of this checkout that began later has got there first.
     overtaken: Sequence[LaterApply] = ()
+    # Applies to yet other machines, each with the targets for which it replaces this run.
+    elsewhere: Sequence[tuple[LaterApply, Collection[str]]] = ()
 
     def replacing(self, own: ChangeNote, late_target: str) -> LaterApply | None:
         """Return the latest apply that makes the run of ``own`` out of date for a late target."""
         of_target = (each for each in self.overtaken if each.target == late_target)
+        elsewhere = (each for each, targets in self.elsewhere if late_target in targets)
         replacing = (
             each
-            for each in (*self.changes, *of_target)
+            for each in (*self.changes, *of_target, *elsewhere)
             if (each.note.project, each.note.playbook) == (own.project, own.playbook)
             and not each.note.is_repeat_of(own)
         )
@@ -74,6 +82,13 @@ class _Visit(NamedTuple):
     logged_in_at: str
     found: LastChange | None  # the latest of any playbook, at that login
     has_written: bool  # this playbook's last-change file
+
+
+class _Retried(NamedTuple):
+    """The apply that this run continues."""
+
+    started_at: datetime | None = None
+    finished: frozenset[str] = frozenset()  # its targets that this run leaves out
 
 
 class LaterApplies:
@@ -90,6 +105,7 @@ class LaterApplies:
         self._started_at = ""
         self._logins: dict[str, TargetReady] = {}
         self._visits: dict[str, _Visit] = {}
+        self._asks_others = False
         self._surveying = asyncio.Lock()
         self._survey, self._surveyed_at = Survey(), float("-inf")
 
@@ -111,11 +127,15 @@ class LaterApplies:
         async with self._surveying:
             if self._surveyed_at <= asked_at and (settings := self._context.change_settings):
                 began_at = time.monotonic()
-                self._survey = await self._take_survey(settings.note, dict(self._visits))
+                self._survey = await self._take_survey(settings, dict(self._visits))
                 self._surveyed_at = began_at
             return self._survey
 
-    async def _take_survey(self, own: ChangeNote, visits: dict[str, _Visit]) -> Survey:
+    async def _take_survey(self, settings: ChangeSettings, visits: dict[str, _Visit]) -> Survey:
+        own, retried = settings.note, await run_in_thread(lambda: self._retried)
+        self._asks_others |= not visits
+        others = self._other_machines() if self._asks_others else []
+        of_others = await asyncio.gather(*map(self._read_notes_of_other, others))
         found = await asyncio.gather(*map(self._read_notes, visits))
         answers = {
             name: notes for name, notes in zip(visits, found, strict=True) if notes is not None
@@ -126,13 +146,48 @@ class LaterApplies:
             for note in notes
             if _is_later(note, own, visits[name])
         ]
-        recorded = await run_in_thread(partial(self._read_records, own, visits))
+        recorded, elsewhere = await run_in_thread(partial(self._read_records, own, visits))
+        elsewhere += (
+            (LaterApply(name, note), self._hosts.keys())
+            for name, notes in zip(others, of_others, strict=True)
+            for note in notes or ()
+            if _replaces_from_elsewhere(LaterApply(name, note), settings, retried)
+        )
+        replies = [*found, *of_others]
         return Survey(
-            asked=frozenset(visits),
+            is_unanswered=bool(replies) and all(notes is None for notes in replies),
             answered=frozenset(answers),
             changes=[*noted, *(each for each in recorded if each.target in visits)],
             overtaken=[each for each in recorded if each.target not in visits],
+            elsewhere=elsewhere,
         )
+
+    @cached_property
+    def _retried(self) -> _Retried:
+        """Blocks."""
+        if (past := retried_apply(self._prepared)) is None:
+            return _Retried()
+        ends = (event for event in past.events if isinstance(event, TargetFinished))
+        finished = frozenset(end.target for end in ends if end.status == "ok")
+        return _Retried(datetime.fromisoformat(past.started.ts), finished - self._hosts.keys())
+
+    def _other_machines(self) -> list[str]:
+        """Return the playbook's machines that are in service, and no targets of this run."""
+        prepared = self._prepared
+        with suppress(ConfigError):
+            hosts = PlaybookTargets(prepared.playbook, prepared.project).select([])
+            return [h.name for h in hosts if h.name not in self._hosts and not h.out_of_service]
+        return []
+
+    async def _read_notes_of_other(self, name: str) -> list[ChangeNote] | None:
+        notices: list[Notice] = []
+        notes = None
+        with suppress(PreflightError):
+            async with self._slots, self._context.other_hosts.log_in(name, notices=notices) as it:
+                notes = None if it is None else _notes(it)
+        for notice in notices:
+            self._context.emit(Diagnostic(level="info", summary=str(notice)))
+        return notes
 
     async def _read_notes(self, name: str) -> list[ChangeNote] | None:
         """Return a target's last-change files, or ``None`` if it does not answer."""
@@ -142,17 +197,20 @@ class LaterApplies:
                 try:
                     async with asyncio.timeout(_LOGIN_TIMEOUT_S):
                         await target.__aenter__()
-                    return [*filter(None, map(decode_change_note, target.account.change_notes))]
+                    return _notes(target)
                 finally:
                     await target.__aexit__(None, None, None)
         return None
 
-    def _read_records(self, own: ChangeNote, visits: dict[str, _Visit]) -> list[LaterApply]:
-        """Blocks."""
+    def _read_records(
+        self, own: ChangeNote, visits: dict[str, _Visit]
+    ) -> tuple[list[LaterApply], list[tuple[LaterApply, Collection[str]]]]:
+        """Return the applies for each machine, and ``Survey.elsewhere``. Blocks."""
         project, playbook = self._prepared.project.folder, self._prepared.playbook.path
         # A playbook that imports this one applies its tasks too.
         same = {past.started.run_id: past for past in past_applies(project, playbook)}
         applies: list[LaterApply] = []
+        elsewhere: list[tuple[LaterApply, Collection[str]]] = []
         for run in list_runs(project):
             started = run.started
             if not started or started.mode != "apply" or run.run_id == own.run or run.is_script:
@@ -163,6 +221,7 @@ class LaterApplies:
             note = _as_note(run, started, own if past else replace(own, playbook=started.path))
             is_whole = past is not None and not past.tags
             targets: set[str] = set()
+            others: set[str] = set()
             for result in _results(run):
                 is_change = result.status == "changed"
                 if visit := visits.get(result.target):
@@ -170,10 +229,32 @@ class LaterApplies:
                 else:  # a withdrawal changes nothing on a target that never had the notice
                     is_done = isinstance(result, TargetFinished) and result.status == "ok"
                     counts = started.ts > self._started_at and (is_change or (is_done and is_whole))
+                    if counts and (is_change or own.may_have_extra_vars):
+                        others.add(result.target)
                 if counts:
                     targets.add(result.target)
             applies += (LaterApply(name, note) for name in sorted(targets))
-        return applies
+            for name in sorted(others):
+                # Edits and `-e` on top of our commit are meant only for the selected machines.
+                is_for_all = note.commit != own.commit or name in self._retried.finished
+                meant = self._hosts.keys() if is_for_all else started.targets
+                elsewhere.append((LaterApply(name, note), meant))
+        return applies, elsewhere
+
+
+def _notes(target: Target) -> list[ChangeNote]:
+    return [*filter(None, map(decode_change_note, target.account.change_notes))]
+
+
+def _replaces_from_elsewhere(
+    later: LaterApply, settings: ChangeSettings, retried: _Retried
+) -> bool:
+    """Judge the last-change file of a machine that this run has not visited, by its time."""
+    own, note = settings.note, later.note
+    if note.at > own.at:
+        return note.commit != own.commit or later.target in retried.finished
+    is_after_retried = retried.started_at is not None and note.at > retried.started_at
+    return is_after_retried and settings.checkout.is_behind(note.commit, note.committed_at)
 
 
 def _is_later(note: ChangeNote, own: ChangeNote, visit: _Visit) -> bool:

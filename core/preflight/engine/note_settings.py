@@ -40,7 +40,7 @@ def note_settings(
     handlers = {task.key: [*task.on_change] for task in playbook.main_tasks if task.on_change}
     # No key is common to all checkouts. Only the login that runs these tasks gets their digests.
     definitions = task_definitions(prepared, Digests(b"")) if handlers else {}
-    retried = _retried(prepared) if handlers or has_waves else None
+    retried = retried_apply(prepared) if handlers or has_waves else None
     halted = last_changes(prepared.project.folder, playbook, halted_at)
     retried_run = Run(retried.started.run_id, retried.started.ts) if retried else None
     return NoteSettings(
@@ -130,6 +130,7 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         editor=checkout.editor,
         committed_at=checkout.committed_at,
         authorship=checkout.authorship,
+        twins=checkout.twins.get(checkout.authorship, 0),
         folder=checkout.folder,
         roots=checkout.roots,
         files_at=checkout.files_at,
@@ -169,7 +170,7 @@ def _recorded_runs(prepared: Prepared) -> frozenset[str]:
     return frozenset(run.name for run in runs_folder(prepared.project.folder).glob("*"))
 
 
-def _retried(prepared: Prepared) -> PastApply | None:
+def retried_apply(prepared: Prepared) -> PastApply | None:
     """Return the apply that a retry continues, through any retries in between."""
     if prepared.request.retry is None:
         return None

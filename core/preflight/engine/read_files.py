@@ -25,12 +25,7 @@ class ReadFiles:
     def include(self, path: Path) -> bool:
         """Return whether the run reads this file, or something in this folder. Blocks."""
         path = _real(path)
-        return any(_overlap(path, own) for own in self._own_files) or self.are_sent(path)
-
-    def are_sent(self, path: Path) -> bool:
-        """Like :meth:`include`, for the files that are read anew for each target."""
-        path = _real(path)
-        return any(_overlap(path, plugin) for plugin in self._plugins) or any(
+        return any(_overlap(path, own) for own in (*self._own_files, *self._plugins)) or any(
             inputs.reads(path, source) for (source, _), inputs in self._sources.items()
         )
 

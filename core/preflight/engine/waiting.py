@@ -44,8 +44,8 @@ class WaitingRun:
         changes = context.change_settings
         self._own = changes.note if changes else None  # a one-off command has none
         if changes and changes.project_folder and not context.dry_run:
-            is_sent = ReadFiles(prepared).are_sent
-            self._edits = TrackedEdits(prepared.project.folder, changes.checkout, is_sent)
+            is_read = ReadFiles(prepared).include
+            self._edits = TrackedEdits(prepared.project.folder, changes.checkout, is_read)
 
     async def begin(self) -> None:
         """Remember the state of the source files."""
@@ -72,13 +72,13 @@ class WaitingRun:
             return _replaced(later, command)
         if self._edits is not None and (path := await run_in_thread(self._edits.first)):
             return (
-                f"{path} was edited while this run waited, so the targets would get different "
-                f"versions: finish the edit, and run `{command}`"
+                f"{path} was edited while this run waited, so this run is out of date: "
+                f"finish the edit, and run `{command}`"
             )
-        if survey.asked and not survey.answered:
+        if survey.is_unanswered:
             summary = (
                 f"going on with {target}, although another checkout may have applied "
-                f"{self._own.playbook} during the wait: none of the finished targets answers"
+                f"{self._own.playbook} during the wait: none of its other targets answers"
             )
             self._emit(Diagnostic(target=target, level="info", summary=summary))
         return ""
@@ -101,7 +101,7 @@ def _replaced(later: LaterApply, command: str) -> str:
         source = f"a checkout that has commit {note.commit[:_SHORT_HASH]}"
     variables = ", with any -e that it had" if note.may_have_extra_vars else ""
     return (
-        f"run {note.run}{by} has applied {note.playbook} to {later.target} while this run waited, "
+        f"run {note.run}{by} has applied {note.playbook} to {later.target} meanwhile, "
         f"so this run is out of date: to apply what that run did, run `{command}` in "
         f"{source}{variables}"
     )

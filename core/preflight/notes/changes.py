@@ -68,6 +68,7 @@ class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
     roots: frozenset[str] = frozenset()
     files_at: int = 0  # since 0.18.0, like the next fields; see Checkout
     variant: str = ""
+    twins: int = 0
     may_have_extra_vars: bool = True  # from `-e`, which earlier releases did not note
     has_ended: bool = (
         False  # a run that has logged in meanwhile thus sees that the file was written
@@ -179,9 +180,11 @@ class ChangeTracker:
         """Why the target fails, if another apply of this playbook has overlapped with this one."""
         if (other := self._overlapping) is None:
             return ""
+        is_same = self._settings is None or other.commit in ("", self._settings.note.commit)
+        pull = "" if is_same else "pull or merge that commit if you lack it, "
         return (
             f"{_describe_run(other)} has overlapped with this apply, so the machine may have parts "
-            "of both: agree on which version is right, and apply it again"
+            f"of both: {pull}agree on which version is right, and apply it again"
         )
 
     def applies_since_login(self, account: Account) -> str:
@@ -448,7 +451,7 @@ def _of_playbook(notes: list[ChangeNote], settings: ChangeSettings) -> list[Chan
 
 
 def _missed(notes: list[ChangeNote], checkout: Checkout) -> ChangeNote | None:
-    return next((n for n in notes if checkout.has_missed(n.branch, n.authorship)), None)
+    return next((n for n in notes if checkout.has_missed(n.branch, n.authorship, n.twins)), None)
 
 
 def _text_of_playbook(account: Account, own: ChangeNote) -> str:

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -41,6 +42,7 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
     committed_at: int = 0  # in Unix time
     authorship: str = ""  # stands for the commit's author and their date, which a rebase keeps
     authorships: frozenset[str] = frozenset()  # of the whole history; a shallow clone knows none
+    twins: dict[str, int] = {}  # how many more commits have an authorship: those of the same second
     shallow_history: frozenset[str] = frozenset()  # the commits that a shallow clone has
     folder: str = ""  # of the project, inside its repository
     roots: frozenset[str] = frozenset()  # the commits without parents; a shallow clone knows none
@@ -66,14 +68,15 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
             return False
         return committed_at > self.shared_at or commit in self.incoming
 
-    def has_missed(self, branch: str, authorship: str) -> bool:
+    def has_missed(self, branch: str, authorship: str, twins: int) -> bool:
         """Return whether a commit is missing from the history, even in a rebased form.
 
         A commit of another feature branch never counts, since it may have been squashed.
         """
         if branch not in ("", self.branch, self.default_branch):
             return False
-        return bool(authorship and self.authorships) and authorship not in self.authorships
+        is_missing = authorship not in self.authorships or self.twins.get(authorship, 0) < twins
+        return bool(authorship and self.authorships) and is_missing
 
     def lacks_edits(self, editor: str, applied_at: int) -> bool:
         """Return whether this checkout may be missing the uncommitted edits that someone applied.
@@ -148,6 +151,7 @@ def read_checkout(
         committed_at=committed_at,
         authorship=authorships[0],
         authorships=frozenset(authorships if is_whole else ()),
+        twins={each: count - 1 for each, count in Counter(authorships).items() if count > 1},
         shallow_history=frozenset(() if is_shallow == "false" else (each[1] for each in history)),
         folder=folder,
         roots=frozenset(each for _, each, *parents in history if is_whole and not parents),

@@ -93,7 +93,7 @@ def test_run_says_if_no_finished_machine_answers(team):
     team.switch_off("early")
     assert end_of_late(team, run)["status"] == "ok"
     summaries = [event["summary"] for event in run.events if event["type"] == "diagnostic"]
-    assert any(text.endswith("none of the finished targets answers") for text in summaries)
+    assert any(text.endswith("none of its other targets answers") for text in summaries)
 
 
 @pytest.mark.parametrize("edit", ["draft", "commit"])
@@ -110,13 +110,42 @@ def test_edit_of_a_source_during_the_wait_is_not_delivered(team, edit):
     assert team.page("late") == (ana / "page.txt").read_text()
 
 
+@pytest.mark.parametrize("name", ["site.yml", "preflight.yml"])
+def test_edit_of_the_playbook_or_the_inventory_stops_the_run(team, name):
+    ana = team.clone("ana")
+    run = start_waiting(team, ana)
+    (ana / name).write_text((ana / name).read_text() + "\n")
+    assert f"{name} was edited while this run waited" in end_of_late(team, run)["message"]
+    assert team.page("late") == ""
+
+
+@pytest.mark.parametrize("is_retry", [True, False])
+def test_run_without_finished_machines_asks_the_others(team, is_retry):
+    ana, bob = team.clone("ana"), team.clone("bob")
+    assert team.start(ana, "apply", "site.yml", "--allow-offline").finish() == 0
+    run = team.start(ana, *(("retry", *WAIT[2:]) if is_retry else (*WAIT, "-t", "late")))
+    run.wait_for("target_waiting")
+    team.commit(bob)
+    assert team.start(bob, "apply", "site.yml", "-t", "early").finish() == 0
+    assert (end_of_late(team, run)["warning"], team.page("late")) == ("run_outdated", "")
+
+
+@pytest.mark.parametrize(("targets", "page"), [("early", "1"), ("all", "")])
+def test_variables_of_a_later_apply_count_for_the_machines_that_it_selects(team, targets, page):
+    ana = team.clone("ana")
+    run = start_waiting(team, ana, "-t", "late")
+    flags = "-t", targets, "-e", "a=b", "--allow-offline"
+    assert team.start(ana, "apply", "site.yml", *flags).finish() == 0
+    end_of_late(team, run)
+    assert team.page("late") == page
+
+
 def test_earlier_edits_and_those_of_other_files_stop_nothing(team):
     ana = team.clone("ana")
     (ana / "page.txt").write_text("on purpose")
     run = start_waiting(team, ana)
     (ana / "page.txt").touch()
     (ana / "other.yml").write_text("tasks: []")
-    (ana / "site.yml").write_text("tasks: []")  # the run has loaded it
     assert (end_of_late(team, run)["status"], team.page("late")) == ("ok", "on purpose")
 
 

@@ -48,6 +48,8 @@ def test_a_colleague_reads_names_and_outcomes_but_no_values(clones):
     output = ben.run("changes", "--refresh", "no-such-word")
     for text in ("a has 1 damaged line", "a: the journal is complete since", "ran echo", "Break"):
         assert text in output
+    assert "the search could not be applied" in output
+    assert "the search could not be applied" not in ben.run("changes")
     assert listed(ben) == [
         ("ana", "a", "Break", "failed"),
         ("ana", "a", "Say {{ word }}", "changed"),
@@ -90,7 +92,7 @@ def test_an_apply_fails_if_another_has_changed_the_machine_meanwhile(clones):
     interrupting(ana, ben, "-e", "word=theirs")
     output = " ".join(ana.apply("-t", "a", "-e", "word=ours", code=1).split())
     assert "ben's apply of site.yml from commit" in output
-    assert "the right version: preflight apply site.yml -t a -e word=ours" in output
+    assert "merge theirs first): preflight apply site.yml -t a -e word=ours" in output
     ana.run("retry")  # which must not skip the task that Ben has undone
     assert (ana.machines / "a").read_text() == "ours"
 

@@ -312,7 +312,7 @@ _AFTER_AN_APPLY: Sequence[_Rule] = (
     (lambda run: run.results.problems.is_run_outdated, _nothing),
     (
         lambda run: run.results.problems.has_overlap,
-        lambda run: _same_apply(run, "Next, if yours is the right version"),
+        lambda run: _same_apply(run, "Next, if yours is right (pull or merge theirs first)"),
     ),
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),

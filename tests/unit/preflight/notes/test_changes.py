@@ -42,6 +42,7 @@ def settings(folder, project=""):
     checkout = read_checkout(folder, "site.yml")
     names = ("commit", "branch", "committed_at", "authorship", "folder", "roots")
     fields = {name: getattr(checkout, name) for name in names}
+    fields["twins"] = checkout.twins.get(checkout.authorship, 0)
     note = ChangeNote(
         project=project, playbook="site.yml", run="r", user="ana", at=datetime.now(UTC), **fields
     )
@@ -76,6 +77,20 @@ def test_clones_shallow_clones_and_worktrees_are_the_same_project(office, tmp_pa
         account = applied(newer)
         assert [is_warned(folder, account) for folder in old] == [True] * 3
         assert not is_warned(newer, before)
+
+
+def test_a_colleagues_commit_from_the_same_second_as_its_parent_is_missed(office, tmp_path):
+    git(office, "clone", ".", tmp_path / "ben")
+    git(office, "commit", "--allow-empty", "-m", "Again", day=2)
+
+    def warning():
+        own = settings(tmp_path / "ben")
+        own = replace(own, note=replace(own.note, user="ben"))
+        return ChangeTracker(own).compare(applied(office))
+
+    assert warning() is not None
+    git(tmp_path / "ben", "pull")
+    assert warning() is None
 
 
 def test_an_old_tag_goes_back_but_a_revert_or_an_amend_does_not(office):
