@@ -67,8 +67,9 @@ def test_powershell_keeps_parameter_names_bare_and_quotes_values():
     ("line", "is_refused"),
     [
         ("true | preflight 'cat >file'", True),
-        ("cat preflight.yml | preflight 'sort >file'", True),
-        ("true | preflight 'sort >file'", False),
+        ("true | preflight 'sort >file'", True),
+        ("cat preflight.yml | preflight 'xargs -r >file'", True),
+        ("true | preflight 'xargs -r >file'", False),
         ("true | preflight 'cat >file' </dev/null", False),
     ],
 )
