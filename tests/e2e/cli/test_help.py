@@ -102,7 +102,7 @@ BEST_SECTIONS = {
     "download logs from a machine": "Download logs and other files from machines: fetch",
     "use requests library in plugin": "Use a Python library in a plugin: declare its dependencies",
     "plugin modify a config file on the target": "Edit a text file with FileEditor",
-    "github actions pipeline": "Run preflight in a CI pipeline, such as GitHub Actions",
+    "github actions pipeline": "Work in a team, with a CI pipeline such as GitHub Actions",
     "task timeout": "Set a task's timeout, or retry the task until it succeeds",
     "when": "Run a task only when a condition is true",
 }

@@ -181,7 +181,7 @@ SETUP = {
         echo 'watch: {alerts: {tickets: {command: [tee, ticket.json]}}}' >>preflight.yml &&
         rm players.yml && preflight apply site.yml""",
     "docs/guides/changes.md": "preflight apply site.yml",
-    "docs/guides/team.md": """
+    "docs/guides/ci.md": """
         sed -i 's/name: cinema,/& out_of_service: repair,/' preflight.yml &&
         sed -i '/^targets:/d; /List the folder/,$d' site.yml &&
         git init -q && git config user.name Me && git config user.email me@localhost &&
