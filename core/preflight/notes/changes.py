@@ -181,7 +181,7 @@ class ChangeTracker:
         if (other := self._overlapping) is None:
             return ""
         is_same = self._settings is None or other.commit in ("", self._settings.note.commit)
-        pull = "" if is_same else "pull or merge that commit if you lack it, "
+        pull = "" if is_same else "pull or merge that commit if it is missing here, "
         return (
             f"{_describe_run(other)} has overlapped with this apply, so the machine may have parts "
             f"of both: {pull}agree on which version is right, and apply it again"
