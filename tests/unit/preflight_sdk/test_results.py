@@ -31,7 +31,7 @@ def test_equality_and_repr() -> None:
     assert RunResult("out") != RunResult("other")
     assert CheckResult(True) != ApplyResult()
     assert len({RunResult("a"), RunResult("a")}) == 1
-    assert repr(ApplyResult("m")) == "ApplyResult(error='', message='m', settles_later=False)"
+    assert repr(ApplyResult("m")) == "ApplyResult(error='', message='m')"
     assert RunResult().ok
     assert not RunResult(exit_code=1).ok
 
