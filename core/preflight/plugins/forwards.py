@@ -97,7 +97,9 @@ def _listen_privately(path: str, cleanup: ExitStack) -> socket.socket:
         name = "socket"
     # Not under TMPDIR, whose path may be too long for a socket's address.
     folder = cleanup.enter_context(tempfile.TemporaryDirectory(prefix="preflight-", dir="/tmp"))
-    return socket.create_server(f"{folder}/{name}", family=socket.AF_UNIX)
+    if sys.platform != "win32":
+        return socket.create_server(f"{folder}/{name}", family=socket.AF_UNIX)
+    raise AssertionError("_require_forwarding refuses a Unix socket on Windows")
 
 
 async def _accept_waiting_connections() -> None:

@@ -148,7 +148,8 @@ class NearEnd(_RelayEnd):
             return False
         plugin = self.transport.get_extra_info("peername")
         host = self.transport.get_extra_info("sockname")
-        if isinstance(host, str) and (sock := _own_socket(self.transport)) and sock.fileno() >= 0:
+        sock = _own_socket(self.transport) if isinstance(host, str) else None
+        if sys.platform != "win32" and sock and sock.fileno() >= 0:
             poll = select.poll()
             poll.register(sock, select.POLLHUP)
             return bool(poll.poll(0))

@@ -554,7 +554,7 @@ class Rollout:
         finally:
             member.status = status
             member.health = run.health.get("after", member.health)
-            if run.report.is_overlapped and self._settings.is_at_once:
+            if run.is_overlapped and self._settings.is_at_once:
                 # That says nothing about the change, and an emergency notice must reach the others.
                 self._judge.rule(member, State.UNCHANGED, "was changed by another run")
             else:

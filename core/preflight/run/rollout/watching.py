@@ -21,6 +21,9 @@ class MemberRun(Protocol):
     @property
     def counts(self) -> Counts: ...
 
+    @property
+    def is_overlapped(self) -> bool: ...
+
     async def check_health(
         self, *, retries_connection: bool = False, ends_soak: bool = False
     ) -> HealthChecked | None: ...

@@ -87,6 +87,10 @@ class TargetRun:
     def counts(self) -> Counts:
         return self.report.outcomes.counts
 
+    @property
+    def is_overlapped(self) -> bool:
+        return self.report.is_overlapped
+
     async def run(self, slot: Slot, barriers: BarrierGroup, gate: Gate | None = None) -> str:
         """Run the plan and return ok, failed, unreachable, refused or cancelled.
 
