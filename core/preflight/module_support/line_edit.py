@@ -812,8 +812,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             index = place.position
             if place.heading:
                 new_lines = [place.heading, *new_lines]
-        elif self.after or self.before:
-            index = self._anchor(lines) + bool(self.after)
+        elif self.after:
+            index = self._anchor(lines) + 1
+        elif self.before:
+            index = self._anchor(lines)
         else:
             index = len(lines)
         ending = "\r\n" if lines and lines[0].endswith("\r\n") else "\n"

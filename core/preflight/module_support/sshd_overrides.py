@@ -109,7 +109,9 @@ def _settings(
         if name == "match":
             condition = tuple(dict.fromkeys([*outer, normal_heading(line)]))
         elif name == "include":
-            for pattern in _patterns(value, chain[0]) if len(chain) < _MAX_DEPTH else ():
+            if len(chain) >= _MAX_DEPTH:
+                continue
+            for pattern in _patterns(value, chain[0]):
                 for other in sorted(files):
                     if other not in chain and _is_included(other, pattern):
                         yield from _settings([*chain, other], condition, files)

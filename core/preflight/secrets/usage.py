@@ -195,10 +195,11 @@ class UsageScanner:
         files = self._reads.on_target(task, self.plan)
         texts = {f.text: None for f in files.rendered if self._may_reference(task, f.text, "file")}
         by_item = {text for text in texts if any(name in text for name in task.item_names)}
-        for scope in self._item_scopes(task) if by_item else ():
-            if (text := files.text_of_item(scope)) in by_item:
-                texts.pop(text, None)
-                yield text, scope
+        if by_item:
+            for scope in self._item_scopes(task):
+                if (text := files.text_of_item(scope)) in by_item:
+                    texts.pop(text, None)
+                    yield text, scope
         yield from ((text, self._renderer.scopes.of(task)) for text in texts)
 
     def _may_run_on_posix(self, task: TaskSpec) -> bool:

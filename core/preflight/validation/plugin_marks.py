@@ -78,7 +78,9 @@ class MarkedValues:
             if of_config:
                 config = as_dict(self._playbook.plugins.get(name))
                 yield f"the config of {name}", None, of_config, config
-            for plan in self._plans if of_params else ():
+            if not of_params:
+                continue
+            for plan in self._plans:
                 renderer = OfflineRenderer(plan.vars)
                 for task in plan.all_tasks:
                     if task.module == name:

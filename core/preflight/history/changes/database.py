@@ -110,7 +110,10 @@ def read_bookmarks(project: Path) -> dict[str, Bookmark]:
     """Return how far each machine's journal was read. Raises :class:`ChangeListError`."""
     with _reading(project, of_journals=True) as db:
         found = db.execute("SELECT * FROM bookmarks") if db else ()
-        return {machine: Bookmark(*columns) for machine, *columns in found}
+        return {
+            machine: Bookmark(offset, line, damaged_before, damaged, since, read_at)
+            for machine, offset, line, damaged_before, damaged, since, read_at in found
+        }
 
 
 def machines_of(
@@ -206,7 +209,10 @@ def _apply(columns: Sequence[str]) -> Apply:
 
 def _tasks(db: sqlite3.Connection, apply: int) -> dict[int, ChangedTask]:
     query = f"SELECT id, {_TASK_COLUMNS} FROM tasks WHERE apply = ?"
-    return {number: ChangedTask(*columns) for number, *columns in db.execute(query, (apply,))}
+    return {
+        number: ChangedTask(key, name, outcome, summary, action, action_name)
+        for number, key, name, outcome, summary, action, action_name in db.execute(query, (apply,))
+    }
 
 
 def _changes(

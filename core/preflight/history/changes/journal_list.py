@@ -27,10 +27,11 @@ class JournalList:
         for apply in applies:
             self._runs.setdefault((apply.run_id, apply.user), []).append(apply)
         self._recorded: dict[Apply, set[str]] = {}
-        for folder in folders if applies else ():
-            own = {it: same for it in listed_applies(folder) if (same := self._find(it))}
-            for apply, machines in machines_of(folder, own).items():
-                self._recorded.setdefault(own[apply], set()).update(machines)
+        if applies:
+            for folder in folders:
+                own = {it: same for it in listed_applies(folder) if (same := self._find(it))}
+                for apply, machines in machines_of(folder, own).items():
+                    self._recorded.setdefault(own[apply], set()).update(machines)
         self.foreign_applies = [apply for apply in applies if apply not in self._recorded]
 
     def recorded(self, apply: Apply) -> set[str]:

@@ -35,13 +35,12 @@ class JournalPart(NamedTuple):
         """Return the rows of the entries, and the next bookmark."""
         mark, offset = self.start, self.start.offset
         since, damaged = mark.since, mark.damaged_before
-        place = offset, mark.line, damaged
         entries: dict[object, JournalEntry] = {}
         for line in self.data.split(b"\n"):
             if entry := decode_entry(line.removeprefix(b"\xef\xbb\xbf")) if line else None:
                 entries[entry.run, entry.at] = entry
                 since = since or timestamp(entry.at.timestamp())
-                place = offset, line, damaged
+                mark = Bookmark(offset, line, damaged_before=damaged)
             elif line.strip():
                 damaged += 1
             offset += len(line) + 1
@@ -49,7 +48,7 @@ class JournalPart(NamedTuple):
         kept = (entry for entry in entries.values() if entry.at.timestamp() >= oldest)
         rows = [row for entry in kept for row in _rows(self.machine, entry)]
         since = since and max(since, timestamp(max(0, oldest)))
-        return rows, Bookmark(*place, damaged=damaged, since=since, read_at=timestamp())
+        return rows, mark._replace(damaged=damaged, since=since, read_at=timestamp())
 
 
 def _rows(machine: str, entry: JournalEntry) -> list[ChangeRow]:
