@@ -192,6 +192,16 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
             footprint=state.footprint_of_creation,
         )
 
+    def warnings(
+        self, params: DirectoryParams, state: PathState, diff: Diff, ctx: TaskContext
+    ) -> Sequence[NamedWarning]:
+        """Refuse a change that locks out the owner. Root can enter a directory of any mode."""
+        mode = params.permissions.mode
+        if params.ensure == "absent" or not diff.changes or mode is None or mode & 0o100:
+            return ()
+        is_root = _final_owner(params, state, ctx) in ("root", "0", "-1")  # -1 is unknown
+        return () if is_root else _unsearchable(mode, may_be_meant=False)
+
     async def change(
         self, params: DirectoryParams, state: PathState, _diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
@@ -261,13 +271,29 @@ def _removal_guard(path: str) -> str:
 def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     yield from lint_wildcard(task.params, "path")
     mode = known_mode(task.params.get("mode"), is_folder=True) or 0
-    unsearchable = ((mode & 0o444) >> 2) & ~mode
-    if unsearchable and task.params.get("ensure") != "absent":
-        fix = f'write "{mode | unsearchable:04o}"'
-        yield Warn.FOLDER_NOT_SEARCHABLE.saying(
-            f"mode {mode:04o} lets accounts list the directory, but not open its files: {fix}",
-            is_advisory=bool(mode & 0o100),  # it works for its owner
+    if task.params.get("ensure") != "absent":
+        # A private mode suits root, and only the target knows the owner.
+        yield from _unsearchable(mode, may_be_meant=not mode & 0o044)
+
+
+def _unsearchable(mode: int, *, may_be_meant: bool) -> list[NamedWarning]:
+    """Warn about a mode for files. A mode that works for the folder's owner is never refused."""
+    if not (missing := ((mode & 0o444) >> 2) & ~mode):
+        return []
+    problem = f"mode {mode:04o} lets accounts list the directory, but not open its files"
+    return [
+        Warn.FOLDER_NOT_SEARCHABLE.saying(
+            f'{problem}: write "{mode | missing:04o}"',
+            is_advisory=may_be_meant or bool(mode & 0o100),
         )
+    ]
+
+
+def _final_owner(params: DirectoryParams, state: PathState, ctx: TaskContext) -> str:
+    """Return the name or ID of the account that the directory will belong to."""
+    creator = ctx.become.user if ctx.become else str(ctx.target.account.uid)
+    heir = "" if params.group else state.heir.partition(":")[0]
+    return params.permissions.owner or state.uid or heir or creator
 
 
 def _trial(machine: Machine) -> Trial:

@@ -46,6 +46,10 @@ _LOWERCASE_SYSTEMS = (
 _COMMENT = lazy_pattern(
     r"(?im)\{#[\s-](?s:.*?)(?:#\}|\Z)|(?:^|\s)(?:#|//|/\*|<!--).*|^\s*(?:;|::|rem\s).*"
 )
+# What directly precedes a value: "key=", "user:", a "key: " of YAML or JSON, or nothing at all.
+_BEFORE_VALUE = lazy_pattern(
+    r"""(?m)(?:=[ \t]*|(?:^[ \t-]*\w[\w.-]*|["']):[ \t]+|:)["']?|^[ \t]*(?=secret:\S+[ \t\r]*$)"""
+)
 _TEMPLATE = lazy_pattern(r"\{\{.*?\}\}", re.DOTALL)
 _ACCOUNT_VARIABLE = lazy_pattern(
     r"(?<![\w.])(?:facts\.)?env(?:\.|\[['\"])"
@@ -191,7 +195,8 @@ def _step_warnings(
 def secrets_as_text(texts: Iterable[Text], names: Collection[str]) -> Iterator[NamedWarning]:
     """Warn about secret references inside longer text, as in ``password=secret:db``.
 
-    Comments do not count. Text such as ``client_secret: db`` only resembles a reference.
+    Comments do not count. Text such as ``client_secret: db`` only resembles a reference, and
+    ``echo "using secret:db"`` may just mention one.
     """
     if not (texts := [text for text in texts if REFERENCE in text.text.lower()]):
         return
@@ -199,11 +204,13 @@ def secrets_as_text(texts: Iterable[Text], names: Collection[str]) -> Iterator[N
     pattern = re.compile(rf"{REFERENCE}\s*({longest_first})(?![\w.-])", re.IGNORECASE)
     is_reference: dict[str, bool] = {}
     for text in texts:
-        for match in pattern.finditer(_COMMENT.sub("", text.text)):
+        code = _COMMENT.sub("", text.text)
+        value_starts = {match.end() for match in _BEFORE_VALUE.finditer(code)}
+        for match in pattern.finditer(code):
             reference = REFERENCE + match[1]
             if text.file or text.text != reference:
-                is_own_word = not re.search(r"[\w-]\Z", match.string[: match.start()])
-                is_certain = match[0] == text.text or (match[0] == reference and is_own_word)
+                is_value = match.start() in value_starts
+                is_certain = match[0] == text.text or (match[0] == reference and is_value)
                 is_reference[match[1]] = is_reference.get(match[1]) or is_certain
     for name, is_certain in is_reference.items():
         hint = f"write {{{{ secret('{name}') }}}}"

@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: Private folder
+    directory: {path: /srv/existing, mode: "0600"}

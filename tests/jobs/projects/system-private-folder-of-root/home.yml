@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: Private folder
+    directory: {path: /home/deploy/private, mode: "0600"}

@@ -1,0 +1,3 @@
+tasks:
+  - name: Private folder
+    directory: {path: /tmp/private, mode: "0600"}
