@@ -81,6 +81,12 @@ async def test_refuses_before_it_switches(bench, tmp_path, guard):
         with pytest.raises(WarningError, match=guard):
             await bench.apply("powershell", file=SYNC, args=["sync"], env=first_clone)
         assert read_tree(tmp_path / "new") == {}
+    else:
+        (store := dest / ".git/preflight-discarded").unlink()
+        await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
+        assert [copy.read_bytes() for copy in store.glob("*/film")] == [b"edited"]
+        shutil.rmtree(store)
+        write_tree(dest, {"film": b"edited", ".git/preflight-discarded": b"in the way"})
     bench.change_context(ignored_warnings=[guard])
     await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
     assert (dest / "film").read_bytes() == pointer_to(b"new")
@@ -102,6 +108,9 @@ async def test_lfs_files_are_fetched_before_the_switch(bench, tmp_path):
     inputs = {**DEFAULTS, "REPO": source.as_uri(), "DEST": str(dest), "LFS": "true"}
     env = {f"SYNC_{name}": value for name, value in inputs.items()}
     env |= {"GIT_CONFIG_NOSYSTEM": "1", "HOME": str(tmp_path)}
+    env |= {"PREFLIGHT_GUARDS": "lfs_pointer"}
+    with pytest.raises(WarningError, match="set lfs: true"):
+        await bench.apply("powershell", file=SYNC, args=["sync"], env=env | {"SYNC_LFS": ""})
     with pytest.raises(ModuleError):
         await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
     assert (dest / "film").read_bytes() == b"old"

@@ -92,6 +92,14 @@ def test_only_what_will_not_show_is_left_out(tmp_path, machine):
     assert "films: '$(cut).mp4', 'notes.wav' (damaged" in copy(tmp_path)
     assert "media_unplayable" not in copy(tmp_path)  # no film is opened again
 
+    config.write_text(config.read_text().replace("unplayable: warn", "unplayable: error"))
+    add_film(tmp_path, machine, "$(cut).mp4", "red")
+    add_picture(tmp_path, "sale.png", "red")
+    assert "media_unplayable" not in copy(tmp_path)
+    for name in "$(cut).mp4", "sale.png":
+        on_machine = machine.root / COPIES.lstrip("/") / "media" / name
+        assert on_machine.read_bytes() == (films / name).read_bytes()
+
 
 def test_mpv_that_hangs_gives_no_verdict(tmp_path, machine):
     (machine.root / "usr/bin/mpv").write_text("#!/bin/sh\nid -un >/tmp/asked; exec sleep 999")

@@ -82,6 +82,9 @@ def test_machine_without_git_lfs_keeps_its_commit(checkout):
 @pytest.mark.skipif(not shutil.which("git-lfs"), reason="needs git-lfs")
 def test_lfs_files_are_fetched_before_the_switch(checkout):
     checkout.commit(NEW_FILM)
+    write_program(checkout.folder / "bin/git-lfs", "exit 1")
+    assert "install the package git-lfs" in checkout.apply(code=1)
+    (checkout.folder / "bin/git-lfs").unlink()  # it has hidden the real one
     assert "cannot fetch the Git LFS files" in checkout.apply(code=1)
     assert checkout.film == b"old"
     oid = hashlib.sha256(b"new").hexdigest()

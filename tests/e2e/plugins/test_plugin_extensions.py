@@ -221,6 +221,12 @@ def test_dry_run_rejects_a_write(tmp_path, call):
     assert run(tmp_path, "check", "--ignore-warning", "plugin_wrote_in_check").code == 0
     assert (tmp_path / "one").exists()
 
+    assert "it should write only in apply" in outcome.out
+    write(tmp_path, probe(apply="handle." + call.format(f"'{tmp_path}/two'") + " or ApplyResult()"))
+    for command in "check", "apply":
+        assert run(tmp_path, command).code == 0
+        assert (tmp_path / "two").exists() == (command == "apply")
+
 
 def test_check_may_upload_a_helper_into_the_temporary_folder(tmp_path):
     with tempfile.TemporaryDirectory(dir="/tmp") as folder:

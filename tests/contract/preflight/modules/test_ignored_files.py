@@ -953,6 +953,28 @@ def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, p
     assert state_of(anna) == "in_order"
 
 
+def test_advice_for_an_older_version_keeps_the_colleagues_change(tmp_path, player):
+    anna, bob = team(tmp_path, player)
+    anna.apply()
+    bob.apply()
+    anna.write("films/a.mp4", "second cut")
+    anna.write("films/b.mp4", "b")
+    anna.apply()
+    assert "get theirs, as with preflight fetch" in bob.apply(code=1)
+    bob.run("fetch", "-t", "here", f"{player}/*.mp4")
+    for film in (bob.folder / "fetched").rglob("*.mp4"):
+        film.replace(bob.folder / "films" / film.name)
+    bob.apply()
+    assert read_tree(player) == {"a.mp4": b"second cut", "b.mp4": b"b", "list": b""}
+
+    (anna.folder / "films/a.mp4").unlink()
+    anna.apply()
+    assert "move your copy out of the source" in bob.apply(code=1)
+    (bob.folder / "films/a.mp4").unlink()
+    bob.apply()
+    assert (read_tree(player), state_of(bob)) == ({"b.mp4": b"b", "list": b""}, "in_order")
+
+
 @pytest.mark.tier("full")
 def test_file_holds_back_a_trial_version_in_all_workers(tmp_path):
     anna, bob = team(tmp_path, tmp_path)
