@@ -106,6 +106,7 @@ from preflight.run.rollout.planning import (
 from preflight.run.runner import Runner, RunOptions
 from preflight.run.scheduling.limiter import SlotPool
 from preflight.run.state.digests import Digests, ensure_key, random_key
+from preflight.run.state.files import StatePaths
 from preflight.run.state.recorder import StateRecorder
 from preflight.run.sudo.asker import SudoAsker
 from preflight.run.sudo.link import Consoles
@@ -444,8 +445,10 @@ class Engine:
         """Start recording the state. Return the project's digest key and the recorder."""
         prepared, paths = self._prepared, self._prepared.state_paths
         runs = runs_folder(prepared.project.folder)
-        # A playbook below .preflight is a one-off script from the console.
-        read_only = self._request.dry_run or prepared.playbook_name.startswith(".preflight/")
+        guards = guard_paths(prepared)
+        # A playbook below .preflight is a one-off command, which stores nothing but its marks.
+        is_command = prepared.playbook_name.startswith(".preflight/")
+        read_only = self._request.dry_run or (is_command and not guards)
         key_problem = ""
         try:
             key = ensure_key(paths.folder)
@@ -467,12 +470,18 @@ class Engine:
             },
             targets=self._targets,
         )
+        name = prepared.playbook_name
+        if is_command:
+            from preflight.run.state.commands import command_state_name  # few runs need it
+
+            name = command_state_name(prepared.playbook, guards, Digests(key))
+            paths = StatePaths(paths.project, paths.working_dir, is_for_commands=True)
         recorder = StateRecorder(
             paths,
-            prepared.playbook_name,
+            name,
             prepared.playbook.tasks,
             Digests(key),
-            guard_paths=guard_paths(prepared),
+            guard_paths=guards,
             run_id=self.run_id,
             is_active=lambda run_id: run_id != self.run_id and is_listening(runs / run_id),
             emit=self.bus.emit,

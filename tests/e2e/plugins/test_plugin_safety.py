@@ -1,14 +1,16 @@
 """A plugin has the safeguards of a built-in module: masking, a second check, and interruptions."""
 
 import json
+import signal
 from collections import Counter
 
 import pytest
 
 from preflight_sdk import CheckResult
 from preflight_sdk.testing import Harness
-from tests.support.command import preflight
+from tests.support.command import RunningCommand, preflight
 from tests.support.probe_plugin import events, probe, run, write
+from tests.support.waiting import wait_until
 
 PIN = "Wren-4417-k"
 STUCK = "CheckResult(True, changes=[Change('volume', '20', '70')])"
@@ -198,6 +200,76 @@ def test_the_next_run_is_told_of_a_failed_apply_until_it_has_succeeded(folder, t
     assert [params.get("interrupted") for _, params in calls(folder)] == [True, True, None]
     traced(folder)
     assert not any("interrupted" in params for _, params in calls(folder))
+
+
+def plugin_run(*flags, **params):
+    params = {"check": "CheckResult(True, str(ctx.interrupted))", **params}
+    return ["plugin", "run", "probe", "-t", "a", "--params", json.dumps(params), *flags]
+
+
+def is_interrupted(folder, *flags, **params):
+    """Return what a ``plugin run`` without ``--apply`` tells the plugin."""
+    outcome = preflight(folder, *plugin_run("--output", "json", *flags, **params))
+    return {"True": True, "False": False}[events(outcome, "task_finished")[0]["message"]]
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
+def test_a_repeated_plugin_run_makes_up_for_the_reload(folder, number):
+    page, reloaded = folder / "page", folder / "reloaded"
+    params = {
+        "check": "CheckResult(ctx.interrupted or not Path('page').exists())",
+        "apply": "Path('page').touch() or (not ctx.interrupted and ctx.wait(600) and 1 / 0)"
+        " or Path('reloaded').touch() or ApplyResult()",
+    }
+    write(folder, declarations="global Path; from pathlib import Path")
+    args = plugin_run("--apply", **params)
+    with RunningCommand(folder, args) as command:
+        wait_until(page.exists)
+        command.send(number)
+        assert command.finish() != 0
+    assert not reloaded.exists()
+    for status in ("changed", "ok"):
+        outcome = preflight(folder, *args, "--output", "json")
+        assert events(outcome, "task_finished")[0]["status"] == status
+    assert reloaded.exists()
+
+
+def test_a_failed_plugin_run_concerns_only_its_own_repetition(folder):
+    params = {"pin": PIN, "apply": "ApplyResult(error='no' * (not ctx.interrupted))"}
+    write(folder, probe("CheckResult(False)"), declarations=SCHEMA)
+    assert run(folder).code == 0
+
+    def status():
+        outcome = preflight(folder, "status", "--output", "json")
+        stored = {it: it.read_bytes() for it in (folder / ".preflight/state").rglob("*.json")}
+        return outcome.code, "commands" in outcome.out, stored
+
+    before = status()
+    failed = preflight(folder, *plugin_run("--apply", **params))
+    assert failed.code == 1
+    assert status() == before
+    assert_nowhere(folder, failed, PIN)
+    assert not is_interrupted(folder, **params | {"pin": "another"})
+    assert not is_interrupted(folder, "--config", '{"master": "another"}', **params)
+    assert preflight(folder, *plugin_run("--apply")).code == 0
+    assert is_interrupted(folder, **params)
+    assert preflight(folder, *plugin_run("--apply", **params)).code == 0
+    assert not is_interrupted(folder, **params)
+    assert not list((folder / ".preflight/commands").rglob("*.json"))
+
+
+def test_a_one_off_task_of_a_built_in_module_distrusts_its_half_made_path(folder):
+    shell = {"script": "mkdir -p out && cp input out/", "creates": str(folder / "out")}
+    commands = folder / ".preflight/commands"
+    commands.mkdir(parents=True)
+    for name in ("first", "second"):
+        (commands / f"{name}.yml").write_text(json.dumps({"tasks": [{"shell": shell}]}))
+    assert preflight(folder, "apply", str(commands / "first.yml")).code == 1
+    assert len(list(commands.rglob("*.json"))) == 1
+    (folder / "input").touch()
+    assert preflight(folder, "apply", str(commands / "second.yml")).code == 0
+    assert (folder / "out/input").exists()
+    assert not list(commands.rglob("*.json"))
 
 
 def test_only_the_failed_item_of_a_loop_is_interrupted(folder):

@@ -15,6 +15,7 @@ import msgspec
 
 from preflight.errors import ConfigError
 from preflight.parsing.text_file import read_limited
+from preflight.records.run_folders import commands_folder
 from preflight.run.state.digests import KEY_NAME, Digests
 from preflight.run.state.model import PlaybookState, Trigger
 from preflight.system.atomic import atomic_write, sync_directory
@@ -46,15 +47,19 @@ class StatePaths(msgspec.Struct, frozen=True):
 
     With several targets, their files go in the folder ``targets`` next to ``file``, as in
     Preflight 1.0. That version kept its default state below ``working_dir``.
+    One-off commands have a folder of their own: see ``commands.py``.
     """
 
     project: Path
     working_dir: Path
     file: Path | None = None
     single_target: bool = True
+    is_for_commands: bool = False
 
     @property
     def folder(self) -> Path:
+        if self.is_for_commands:
+            return commands_folder(self.project) / "unfinished"
         return self.project / ".preflight" / "state"
 
     def of(self, target: str, playbook: str) -> Path:

@@ -126,7 +126,11 @@ class StateMerger:
             progress.adopt(handler_to_adopt, foreign)
         taken_marks = progress.taken_over()  # before the merge, which must include them
 
-        self._file(target).write(self._merge(stored, progress, foreign))
+        merged = self._merge(stored, progress, foreign)
+        if self._paths.is_for_commands and not merged.half_applied():
+            self._file(target).path.unlink(missing_ok=True)
+        else:
+            self._file(target).write(merged)
 
         # Other playbooks give up their work only now, so that a crash cannot lose it.
         for other in previous_holders:
