@@ -1,14 +1,15 @@
 """The request for a run, stored next to its record so that the run can be retried.
 
 The file contains ``-e`` values in plain text and is readable only by its owner. For a secret
-variable it stores only the name and source file, so a retry reads or prompts again.
+variable it stores only the name and source file, so a retry reads or prompts again. An ``-e``
+whose value reaches a plugin's masked param is *withheld*: it is stored as ``NAME``, without ``=``.
 """
 
 from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Literal
 
@@ -91,6 +92,18 @@ class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     review: Review | None = None
     rollout: RolloutOptions = RolloutOptions()
     stdin: bytes | None = None  # of `exec --stdin`; a stored request has it empty
+
+
+def without_values(request: Request, names: Collection[str]) -> Request:
+    """Withhold the values of the ``-e`` with these names."""
+    pairs = ((text.partition("=")[0], text) for text in request.overrides)
+    overrides = [name if name in names else text for name, text in pairs]
+    return msgspec.structs.replace(request, overrides=overrides) if names else request
+
+
+def withheld_names(request: Request) -> list[str]:
+    """Return the names of the ``-e`` whose values a stored request does not have."""
+    return list(dict.fromkeys(text for text in request.overrides if "=" not in text))
 
 
 def save_request(request: Request, run_folder: Path) -> None:

@@ -22,6 +22,10 @@ from preflight_tui.command.shared.running import in_console
 if TYPE_CHECKING:
     from preflight.request import Request
 
+_TAKEN_FROM_REVIEW = (
+    "--reviewed takes the playbook, targets, vars and tags from its file: omit them"
+)
+
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
@@ -68,8 +72,8 @@ def usage_error(args: Namespace) -> str:
             "--reviewed takes the targets from its file: to start with one of them, replace -t "
             "with --waves NAME,rest; to change only that one, save a review with check -t NAME"
         )
-    if args.playbook or args.var or args.tags or args.skip_tags:
-        return "--reviewed takes the playbook, targets, vars and tags from its file: omit them"
+    if args.playbook or args.tags or args.skip_tags:
+        return _TAKEN_FROM_REVIEW
     return ""
 
 
@@ -87,20 +91,25 @@ def _request(args: Namespace) -> Request:
     from msgspec import structs
 
     from preflight.errors import ConfigError
-    from preflight.request import read_reviewed
+    from preflight.request import read_reviewed, withheld_names
+    from preflight_tui.command.shared.credentials.withheld import with_withheld_values
     from preflight_tui.command.shared.running.preparation import playbook_request
 
     if args.for_run is not None:
         from preflight.history.continuation import repetition
         from preflight.records.run_folders import read_run
 
-        request = repetition(read_run(args.for_run)).request
+        request = with_withheld_values(repetition(read_run(args.for_run)).request, args)
         return structs.replace(request, targets=args.target or request.targets)
     reviewed = args.reviewed is not None
     request = read_reviewed(args.reviewed) if reviewed else playbook_request(args)
     if reviewed and request.folder is None and not os.path.exists(request.playbook):
         problem = f"--reviewed {args.reviewed} is for {request.playbook}, which is not here"
         raise ConfigError(f"{problem}: run this in the folder where it was checked")
+    if reviewed:
+        if not {text.partition("=")[0] for text in args.var} <= {*withheld_names(request)}:
+            raise ConfigError(_TAKEN_FROM_REVIEW)
+        request = with_withheld_values(request, args)
     if args.review:  # the console starts the apply after the review
         request = structs.replace(request, dry_run=True, review=None)
     return structs.replace(request, state_file=args.state_file or request.state_file)

@@ -111,6 +111,7 @@ def run(args: Namespace) -> int:
     from preflight.request import retry_request
     from preflight.run.link.protocol import is_listening
     from preflight_tui.command.shared.credentials.secret_vars import sources
+    from preflight_tui.command.shared.credentials.withheld import with_withheld_values
     from preflight_tui.command.shared.running.execution import run_request
     from preflight_tui.command.shared.running.preparation import plugin_search
 
@@ -128,10 +129,11 @@ def run(args: Namespace) -> int:
     search = plugin_search(args)
     request = structs.replace(
         request,
-        overrides=[*request.overrides, *args.var],
         secret_vars={**request.secret_vars, **sources(args.secret_var)},
         plugins=search if search.extra else request.plugins,
     )
+    request = with_withheld_values(request, args)
+    request = structs.replace(request, overrides=[*request.overrides, *args.var])
     if args.for_review:
         request = structs.replace(request, dry_run=True, review=None)
     return run_request(request, args, warnings=warnings)

@@ -16,6 +16,7 @@ from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.table import TABLE, bound
 from preflight_tui.console.keys.user_keys import load_user_keys
 from screenshots.home_scenes import FixedHome
+from tests.support import probe_plugin
 from tests.support.command import preflight
 from tests.support.waiting import default_timeout
 from tests.tui.harness import open_app
@@ -171,6 +172,27 @@ async def test_broken_files_open_at_their_line_and_reload(monkeypatch):
         await ui.press("escape", "e")
         await ui.sees("! 2 warnings", "plain-text password")
     assert opened == [("+2", "preflight.yml"), ("+3", "site.yml")]
+
+
+async def test_the_apply_of_a_review_asks_for_a_withheld_variable():
+    saving = (
+        "handle.put_file('" + str(Path.cwd()) + "/page', args['pin'].encode()) or ApplyResult()"
+    )
+    task = {"module": "probe", "params": {"pin": "{{ door }}", "apply": saving}}
+    schema = 'params_schema = {"properties": {"pin": {"writeOnly": True}}}'
+    probe_plugin.write(Path.cwd(), task, declarations=schema)
+    async with home() as ui:
+        ui.app.start_run(["apply", "--review", "site.yml", "-t", "here", "--var=door=wren"])
+        await ui.sees("0 of 1 change")
+        await ui.press("a", "A")
+        await ui.sees("door=******")
+        await ui.press("y")
+        await ui.sees("Value of the secret variable door")
+        await ui.press(*"wren", "enter")
+        await ui.until(lambda: Path("page").exists() and ui.app.store.grid.finished)
+    assert Path("page").read_text() == "wren"
+    files = [path for path in Path(".preflight").rglob("*") if path.is_file()]
+    assert [path for path in files if b"wren" in path.read_bytes()] == []
 
 
 async def test_escape_at_a_secret_prompt_starts_no_run():

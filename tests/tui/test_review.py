@@ -322,12 +322,12 @@ async def test_a_task_that_cannot_be_checked_yet_counts_as_a_change(options):
 
 async def test_the_question_names_the_variables_that_were_set(options, tmp_path):
     request = json.loads((tmp_path / REQUEST_NAME).read_text())
-    request["overrides"] = ["version=1.4", "db.password=hunter2"]
+    request["overrides"] = ["version=1.4", "db.password=hunter2", "door"]
     (tmp_path / REQUEST_NAME).write_text(json.dumps(request))
     async with open_console(check_lines(), options=options) as console:
         await console.sees("0 of 200")
         await console.press("a", "A")
-        await console.sees("With variables set: version=1.4", "db.password=")
+        await console.sees("With variables set: version=1.4", "db.password=", "door=******")
         assert "hunter2" not in console.text
 
 

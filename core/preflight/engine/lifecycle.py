@@ -62,7 +62,12 @@ from preflight.engine.run_config import (
     task_definitions,
 )
 from preflight.engine.second_logins import second_login_hosts
-from preflight.engine.validation import marked_values, validate_only_errors
+from preflight.engine.validation import (
+    marked_values,
+    masked_override_values,
+    storable_request,
+    validate_only_errors,
+)
 from preflight.engine.warning_scope import narrowed_to_run
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import Event
@@ -93,7 +98,7 @@ from preflight.records.run_folders import (
     record_order,
     runs_folder,
 )
-from preflight.request import forget_request, save_request
+from preflight.request import REQUEST_NAME, forget_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
 from preflight.run.rollout.halt_rules import RolloutHalts
@@ -198,6 +203,7 @@ class Engine:
             raise ConfigError("--trace-wire needs a single process: omit --cluster")
         self._prepared = prepared
         self._request = request
+        self.stored_request = storable_request(prepared)  # also for a saved review
         self._owns_process = owns_process
         self._estimates_uploads = estimates_uploads
         self._slots = slots
@@ -275,8 +281,14 @@ class Engine:
     def _mask_plugin_params(self) -> None:
         """Mask the secret params that are known now. A plugin's task masks the others."""
         if marked := marked_values(self._prepared):
-            for value in set(marked.secrets()):
+            for value in {*marked.secrets(), *masked_override_values(self._prepared)}:
                 self.bus.hide_param(value)
+
+    def _update_stored_request(self) -> None:
+        """Store the request again if the schemas that are known now withhold other values."""
+        earlier, self.stored_request = self.stored_request, storable_request(self._prepared)
+        if self.stored_request != earlier and (self.folder / REQUEST_NAME).exists():
+            save_request(self.stored_request, self.folder)
 
     def _add_first_warnings(self, not_masked: str) -> None:
         """Collect the warnings with which the run begins, in the order in which they are shown.
@@ -339,6 +351,7 @@ class Engine:
         if self._validate_plugins is not None:
             await self._validate_plugins()
             self._mask_plugin_params()  # more schemas are known now
+            self._update_stored_request()
 
         await self._complete_configuration(to_ask)
         await self._note_asked_checks()
@@ -605,7 +618,7 @@ class Engine:
         """Start the run's record, and serve it to consoles."""
         record_order(self.folder)
         writer = RecordWriter(self.folder)
-        save_request(self._request, self.folder)
+        save_request(self.stored_request, self.folder)
         self._stack.callback(writer.close)
         self.bus.add_sink(writer)
         self._stack.callback(self._trace.close)
@@ -735,6 +748,7 @@ class Engine:
         await self._context.sudo.operator.close()
         await self._inspector.close()
         self._trace.close()
+        self._update_stored_request()
         if not self._request.dry_run:
             self._list_changes()
         for step in self._final_steps:

@@ -11,8 +11,9 @@ from preflight.engine.first_schemas import cached_path_warnings
 from preflight.engine.preparation import Prepared
 from preflight.errors import Problem
 from preflight.parsing.source import Source
-from preflight.plugins.descriptors import CachedSchemas, DescriptorCache, may_become
+from preflight.plugins.descriptors import CachedSchemas, Descriptor, DescriptorCache, may_become
 from preflight.plugins.discovery import DiscoveredPlugin
+from preflight.request import Request, without_values
 from preflight.validation.misread_values import ignored_at, misread_values, yaml_sources
 from preflight.validation.secrets import (
     invalid_recipients,
@@ -190,16 +191,43 @@ def _deprecated_params(prepared: Prepared) -> Iterator[NamedWarning]:
 
 def marked_values(prepared: Prepared) -> MarkedValues | None:
     """Return what the cached schemas mark in the playbook, or None if no schema is cached."""
-    cache = DescriptorCache()
-    plugins = map(
-        prepared.discovery.get, dict.fromkeys(it.module for it in prepared.playbook.tasks)
-    )
-    cached = {it.name: found for it in plugins if it and (found := cache.get(it))}
+    cached = {name: found for name, found in _descriptors(prepared).items() if found}
     if not cached:
         return None
     from preflight.validation.plugin_marks import MarkedValues  # most runs have no plugin
 
     return MarkedValues(prepared.playbook, prepared.plans, cached)
+
+
+def storable_request(prepared: Prepared) -> Request:
+    """Return the request without the ``-e`` values that may reach a plugin's masked param."""
+    return without_values(prepared.request, _masked_names(prepared, with_unknown=True))
+
+
+def masked_override_values(prepared: Prepared) -> list[str]:
+    """Return the ``-e`` values that reach a masked param, according to the cached schemas."""
+    names = _masked_names(prepared, with_unknown=False)
+    pairs = (text.partition("=") for text in prepared.request.overrides)
+    return [value for name, _, value in pairs if name in names]
+
+
+def _masked_names(prepared: Prepared, *, with_unknown: bool) -> set[str]:
+    overrides = prepared.request.overrides
+    used = _descriptors(prepared) if overrides else {}
+    if not (plugins := {name: found for name, found in used.items() if found or with_unknown}):
+        return set()
+    from preflight.validation.masked_overrides import masked_names  # most runs have no plugin
+
+    return masked_names(overrides, prepared.playbook, prepared.plans, plugins)
+
+
+def _descriptors(prepared: Prepared) -> dict[str, Descriptor | None]:
+    """Return the cached descriptor of each plugin that the playbook uses, if it has one."""
+    cache = DescriptorCache()
+    plugins = map(
+        prepared.discovery.get, dict.fromkeys(it.module for it in prepared.playbook.tasks)
+    )
+    return {it.name: cache.get(it) for it in plugins if it}
 
 
 def _unreadable_key(prepared: Prepared) -> list[NamedWarning]:

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from preflight.events import HealthChecked
 from preflight.history.past_applies import past_applies
 from preflight.records.run_folders import PastRun
-from preflight.request import Request, load_request, stored_overrides
+from preflight.request import Request, load_request, stored_overrides, withheld_names
 
 Way: TypeAlias = Literal["apply", "review"]
 
@@ -53,6 +53,7 @@ def _newer_apply(run: PastRun, request: Request) -> str:
             others = (each.changed_by for each in past.events if isinstance(each, HealthChecked))
             return next(filter(None, others), "")
         has_other_variables = [*stored_overrides(runs / run_id)] != [*request.overrides]
+        has_other_variables |= bool(withheld_names(request))  # their values may have differed
         if has_other_variables and not targets.isdisjoint(past.started.targets):
             return run_id
     return ""

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from preflight.plugins.protocol import Handshake
 
 
-_Kind: TypeAlias = Literal["params_schema", "config_schema"]
+SchemaKind: TypeAlias = Literal["params_schema", "config_schema"]
 
 
 class FileIdentity(msgspec.Struct, frozen=True, kw_only=True):
@@ -76,6 +76,7 @@ class Descriptor(msgspec.Struct, frozen=True, kw_only=True):
     capabilities: Capabilities = Capabilities()
     params_schema: dict[str, object] | None = None
     config_schema: dict[str, object] | None = None
+    undeclared_schemas: dict[str, dict[str, object]] | None = None  # not stored up to 0.17.0
     ready_at: str = ""
     last_start: LastStart | None = None
 
@@ -117,6 +118,7 @@ class DescriptorCache:
                 capabilities=handshake.capabilities,
                 params_schema=handshake.params_schema,
                 config_schema=handshake.config_schema,
+                undeclared_schemas=handshake.undeclared_schemas,
             )
 
     def put_start(
@@ -235,15 +237,15 @@ class CachedSchemas:
         self._refresh = refresh
         self._start_errors: dict[str, str] = {}  # of every plugin that was refreshed
         self._cache = DescriptorCache()
-        self._schemas: dict[tuple[str, _Kind], Schema | None] = {}
+        self._schemas: dict[tuple[str, SchemaKind], Schema | None] = {}
 
-    def _schema(self, plugin: str, kind: _Kind) -> Schema | None:
+    def _schema(self, plugin: str, kind: SchemaKind) -> Schema | None:
         executable = self._discovery.get(plugin)
         descriptor = self._cache.get(executable) if executable else None
         raw = getattr(descriptor, kind) if descriptor else None
         return None if raw is None else Schema(raw)
 
-    def violations(self, plugin: str, kind: _Kind, values: Mapping[str, object]) -> list[str]:
+    def violations(self, plugin: str, kind: SchemaKind, values: Mapping[str, object]) -> list[str]:
         """Return the errors in params or a config, or none if no valid schema is cached."""
         errors = self._violations(plugin, kind, values)
         if errors and plugin not in self._start_errors and (found := self._discovery.get(plugin)):
@@ -252,7 +254,7 @@ class CachedSchemas:
             errors = self._violations(plugin, kind, values)
         return [self._start_errors[plugin]] if errors and self._start_errors[plugin] else errors
 
-    def _violations(self, plugin: str, kind: _Kind, values: Mapping[str, object]) -> list[str]:
+    def _violations(self, plugin: str, kind: SchemaKind, values: Mapping[str, object]) -> list[str]:
         try:
             if (plugin, kind) not in self._schemas:
                 self._schemas[plugin, kind] = self._schema(plugin, kind)

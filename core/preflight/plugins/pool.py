@@ -29,6 +29,7 @@ from preflight.warnings import Warn
 from preflight.warnings.policy import error_text
 
 if TYPE_CHECKING:  # imported on first use, since most runs have no plugins
+    from preflight.plugins.descriptors import SchemaKind
     from preflight.plugins.protocol import Handshake
     from preflight.plugins.schema import Schema
     from preflight.plugins.schema_marks import SchemaMarks
@@ -142,11 +143,11 @@ class PluginPool:
         if schemas is None:
             return False
         warning = None
-        if marks := SchemaMarks(schemas.params_schema):
+        if marks := SchemaMarks.of(schemas, "params_schema"):
             for args in items:
                 self._mask(marks, args)
                 warning = warning or marks.deprecation(plugin.name, args)
-        if marks := SchemaMarks(schemas.config_schema):
+        if marks := SchemaMarks.of(schemas, "config_schema"):
             with suppress(PreflightError):  # the plugin's start reports it
                 self._mask(marks, config := self._config_of(plugin.name))
                 warning = warning or marks.deprecation(f"the config of {plugin.name}", config)
@@ -160,7 +161,8 @@ class PluginPool:
         """Return a plugin's schemas. Start it only if they are neither at hand nor cached."""
         if session := self._sessions.get(plugin.name):
             return session.handshake
-        if self._descriptors is not None and (cached := self._descriptors.get(plugin)):
+        cached = self._descriptors.get(plugin) if self._descriptors else None
+        if cached and cached.undeclared_schemas is not None:
             return cached
         try:
             async with self._locks[plugin.name]:
@@ -179,25 +181,28 @@ class PluginPool:
     def validate(self, session: Session, args: Args) -> Args:
         """Return the args as the plugin's schema types them. Raises :class:`PluginError`."""
         handshake = session.handshake
-        args, errors = self._fit(handshake.name, "params_schema", handshake.params_schema, args)
+        args, errors = self._fit(handshake, "params_schema", args)
         if errors:
             message = f"{handshake.name}: " + "; ".join(errors)
             raise PluginError(Reason.PLUGIN_INVALID_PARAMS, message)
         return args
 
-    def _fit(
-        self, plugin: str, kind: str, raw: Mapping[str, object] | None, args: Args
-    ) -> tuple[Args, list[str]]:
+    def _fit(self, handshake: Handshake, kind: SchemaKind, args: Args) -> tuple[Args, list[str]]:
         """Return the typed args and their errors. An invalid schema is ignored, with a warning."""
-        if raw is None:
+        plugin = handshake.name
+        raw = handshake.params_schema if kind == "params_schema" else handshake.config_schema
+        if raw is None and kind not in handshake.undeclared_schemas:
             return args, []
-        from preflight.plugins.schema import InvalidSchemaError, Schema
         from preflight.plugins.schema_marks import SchemaMarks
 
         key = (plugin, kind)
         if key not in self._marks:
-            self._marks[key] = SchemaMarks(raw)
+            self._marks[key] = SchemaMarks.of(handshake, kind)
         self._mask(self._marks[key], args)  # the cached schema may have been out of date
+        if raw is None:
+            return args, []
+        from preflight.plugins.schema import InvalidSchemaError, Schema
+
         try:
             if key not in self._schemas:
                 self._schemas[key] = compiled = Schema(raw)
@@ -231,7 +236,7 @@ class PluginPool:
         """Cache the handshake, and return the config as the plugin's schema types it."""
         if self._descriptors is not None:
             self._descriptors.put(plugin, handshake)
-        config, errors = self._fit(plugin.name, "config_schema", handshake.config_schema, config)
+        config, errors = self._fit(handshake, "config_schema", config)
         if errors:
             message = f"plugins.{plugin.name}.config: " + "; ".join(errors)
             raise PluginError(Reason.PLUGIN_CONFIGURE, message)

@@ -15,7 +15,7 @@ from preflight.errors import PluginError, Reason
 from preflight.events import Capabilities, TargetInfo
 from preflight.events.masking.excerpts import excerpt
 from preflight.events.plain_change import PlainChange
-from preflight.parsing.nested import as_list
+from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.extensions import HOST_CAPABILITIES, PARAMS_SCHEMA, ByteCount
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, RpcError, decode
 from preflight.plugins.rpc.state import DEFAULT_LIMIT
@@ -124,7 +124,8 @@ class Handshake(msgspec.Struct, frozen=True, kw_only=True):
     max_message_bytes: int
     params_schema: dict[str, object] | None = None
     config_schema: dict[str, object] | None = None
-    schema_warning: str = ""  # why the schemas that it sent are ignored
+    undeclared_schemas: dict[str, dict[str, object]] = {}  # by member name; they only mask
+    schema_warning: str = ""  # why the schemas that it sent validate nothing
     applies_together: bool = False  # it wants no recheck batches, since its own may be atomic
 
     def has(self, capability: str) -> bool:
@@ -194,6 +195,7 @@ def read_handshake(
         max_message_bytes=limit if is_int(limit) and limit > 0 else DEFAULT_LIMIT,
         params_schema=params_schema,
         config_schema=_schema(response, "config_schema", offered),
+        undeclared_schemas=undeclared_schemas(response),
         schema_warning=schema_warning(response) if PARAMS_SCHEMA in capabilities else "",
         applies_together=response.get("applies_together") is True,
     )
@@ -207,13 +209,20 @@ def needs_later_version(exc: BaseException | None) -> bool:
     return isinstance(exc, LaterVersionError)
 
 
+def undeclared_schemas(response: dict[str, object]) -> dict[str, dict[str, object]]:
+    """Return the schemas that a handshake has without their capability, by member name."""
+    if PARAMS_SCHEMA in as_list(response.get("capabilities")):
+        return {}
+    sent = {name: as_dict(response.get(name)) for name in ("params_schema", "config_schema")}
+    return {name: schema for name, schema in sent.items() if schema}
+
+
 def schema_warning(response: dict[str, object]) -> str:
     """Describe the schemas that a handshake has without their capability, or return ""."""
-    sent = [name for name in ("params_schema", "config_schema") if response.get(name)]
-    if not sent or PARAMS_SCHEMA in as_list(response.get("capabilities")):
+    if not (sent := undeclared_schemas(response)):
         return ""
     return (
-        f"preflight ignores the plugin's {' and '.join(sent)}, and so masks no password there: "
+        f"preflight uses the plugin's {' and '.join(sent)} only to mask passwords: "
         f'add "{PARAMS_SCHEMA}" to the capabilities in the result of initialize'
     )
 

@@ -8,11 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from typing import TYPE_CHECKING
 
 from preflight.events.masking import truncate
 from preflight.parsing.nested import KeyPath, as_dict, as_list, as_str, resolve_reference
 from preflight.text import escape_controls
 from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.plugins.descriptors import Descriptor, SchemaKind
+    from preflight.plugins.protocol import Handshake
 
 _Node = dict[str, object]
 _MAX_DESCRIPTION_CHARS = 300
@@ -21,9 +26,10 @@ _MATCH_S = 0.5
 
 
 class SchemaMarks:
-    """The marks of one schema, which may be missing."""
+    """The marks of one schema, which may be missing. With ``only_masks``, it warns of nothing."""
 
-    def __init__(self, schema: Mapping[str, object] | None) -> None:
+    def __init__(self, schema: Mapping[str, object] | None, *, only_masks: bool = False) -> None:
+        self._only_masks = only_masks
         self._root = dict(schema or {})
         self._anchors: dict[str, _Node] = {}
         self._has_secrets = self._has_deprecations = False
@@ -33,9 +39,16 @@ class SchemaMarks:
             node = as_dict(part)
             pending += [*node.values(), *as_list(part)]
             self._has_secrets |= _is_secret(node)
-            self._has_deprecations |= node.get("deprecated") is True
+            self._has_deprecations |= node.get("deprecated") is True and not only_masks
             if anchor := as_str(node.get("$anchor") or node.get("$dynamicAnchor")):
                 self._anchors[f"#{anchor}"] = node
+
+    @classmethod
+    def of(cls, plugin: Handshake | Descriptor, kind: SchemaKind) -> SchemaMarks:
+        """Return the marks of a plugin's schema. One without its capability only masks."""
+        if undeclared := (plugin.undeclared_schemas or {}).get(kind):
+            return cls(undeclared, only_masks=True)
+        return cls(plugin.params_schema if kind == "params_schema" else plugin.config_schema)
 
     def __bool__(self) -> bool:
         return self._has_secrets or self._has_deprecations
@@ -55,7 +68,7 @@ class SchemaMarks:
 
     def passwords(self, values: Mapping[str, object]) -> Iterator[tuple[KeyPath, str]]:
         """Yield the strings and numbers with the format ``password``, and where they are."""
-        if self._has_secrets:
+        if self._has_secrets and not self._only_masks:
             for path, value, nodes in self._walk((), dict(values), [self._root]):
                 if any(node.get("format") == "password" for node, _ in nodes):
                     yield from _scalars(path, value)

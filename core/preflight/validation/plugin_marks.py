@@ -41,7 +41,7 @@ class MarkedValues:
     def secrets(self) -> Iterator[str]:
         """Yield the values to mask."""
         for _, _, marks, values in self._values():
-            yield from filter(_is_literal, marks.secrets(values))
+            yield from filter(is_literal, marks.secrets(values))
 
     def deprecations(self) -> Iterator[NamedWarning]:
         """Yield one warning for each task, and for each config, that has deprecated keys."""
@@ -58,7 +58,7 @@ class MarkedValues:
         for subject, task, marks, values in self._values():
             for path, text in marks.passwords(values):
                 place = (task.key if task else subject, key_name(path))
-                is_plain = _is_literal(text) and is_plaintext_password("password", text)
+                is_plain = is_literal(text) and is_plaintext_password("password", text)
                 if is_plain and place not in warned and not is_plaintext_password(path[-1], text):
                     warned.add(place)
                     warning = Warn.PLAINTEXT_PASSWORD.saying(
@@ -73,8 +73,8 @@ class MarkedValues:
     def _values(self) -> Iterator[tuple[str, TaskSpec | None, SchemaMarks, _Values]]:
         """Yield each config, and the params of each item of each task, for each target."""
         for name, schemas in self._schemas.items():
-            of_config = SchemaMarks(schemas.config_schema)
-            of_params = SchemaMarks(schemas.params_schema)
+            of_config = SchemaMarks.of(schemas, "config_schema")
+            of_params = SchemaMarks.of(schemas, "params_schema")
             if of_config:
                 config = as_dict(self._playbook.plugins.get(name))
                 yield f"the config of {name}", None, of_config, config
@@ -84,16 +84,18 @@ class MarkedValues:
                 renderer = OfflineRenderer(plan.vars)
                 for task in plan.all_tasks:
                     if task.module == name:
-                        for params in _known_params(task, renderer):
+                        for params in known_params(task, renderer):
                             yield name, task, of_params, params
 
 
-def _known_params(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[_Values]:
+def known_params(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[_Values]:
+    """Yield the params of each item of a task, rendered as far as is possible offline."""
     with suppress(PreflightError):  # a template's error has a report of its own
         yield prerender(task, renderer).params
         for _, scope in later_items(task, renderer):
             yield prerender_item(task, renderer, scope).params
 
 
-def _is_literal(text: str) -> bool:
+def is_literal(text: str) -> bool:
+    """Return whether a text is a value itself, and neither a template nor a secret's name."""
     return not (text.startswith(REFERENCE) or has_template(text))

@@ -11,7 +11,7 @@ from preflight.errors import ConfigError
 from preflight.project.inventory.hosts import HOST_PREFIX
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook, implies_windows
 from preflight.project.root import project_folder
-from preflight.request import Request, load_request
+from preflight.request import Request, load_request, withheld_names
 from preflight_tui.console.actions.targets import join_names, marked
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
@@ -101,7 +101,8 @@ def _is_windows(row: Row) -> bool | None:
 def _arguments(request: Request, targets: Sequence[str]) -> list[str]:
     """Return the arguments that select ``targets`` and repeat the request's variables."""
     args = [f"--target={HOST_PREFIX}{target}" for target in targets]
-    args += [f"--var={override}" for override in request.overrides]
+    args += [f"--var={text}" for text in request.overrides if "=" in text]
+    args += [f"--secret-var={name}" for name in withheld_names(request)]
     for name, source in request.secret_vars.items():
         file = os.path.join(request.folder or "", source[1:]) if source else ""
         args.append(f"--secret-var={name}=@{file}" if file else f"--secret-var={name}")

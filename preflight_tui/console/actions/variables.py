@@ -7,6 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from preflight.errors import ConfigError
+from preflight.events.masking import MASK
 from preflight.records.run_folders import list_runs
 from preflight.request import load_request
 from preflight_tui.console.actions.targets import join_names
@@ -21,7 +22,7 @@ _MAX_OVERRIDE_WIDTH = 40
 
 def describe_overrides(overrides: Sequence[str]) -> str:
     """List ``NAME=VALUE`` texts briefly, without passwords."""
-    pairs = (text.partition("=")[::2] for text in overrides)
+    pairs = (text.split("=", 1) if "=" in text else (text, MASK) for text in overrides)
     texts = [f"{name}={value}" for pair in pairs for name, value in masked_leaves(*pair)]
     return first_few([fit_width(one_line(text), _MAX_OVERRIDE_WIDTH).rstrip() for text in texts], 3)
 

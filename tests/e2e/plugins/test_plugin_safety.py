@@ -6,10 +6,13 @@ from collections import Counter
 
 import pytest
 
+from preflight.history.continuation import repetition
+from preflight.records.run_folders import read_run
 from preflight_sdk import CheckResult
 from preflight_sdk.testing import Harness
-from tests.support.command import RunningCommand, preflight
+from tests.support.command import HEADLESS, RunningCommand, environment, preflight
 from tests.support.probe_plugin import events, probe, run, write
+from tests.support.pty_command import PtyCommand
 from tests.support.waiting import wait_until
 
 PIN = "Wren-4417-k"
@@ -22,6 +25,18 @@ SCHEMA = """
         "level": {"deprecated": True, "description": "write percent\\x1b[2J"},
     }, "$defs": {"door": {"properties": {"code": {"writeOnly": True}}}}}
     config_schema = {"properties": {"master": {"writeOnly": True}}}
+"""
+# The schema would reject the params, if it validated them.
+UNDECLARED = """\
+#!/usr/bin/env python3
+import json, sys
+marks = {"pin": {"writeOnly": True}, "entry": {"format": "password"}, "level": {"deprecated": True}}
+schema = {"properties": marks, "required": ["room"]}
+for call in map(json.loads, sys.stdin):
+    result = {"needs_change": False, "message": str(call.get("params"))}
+    if call.get("method") == "initialize":
+        result = {"name": "probe", "version": "1", "protocol_version": 2, "params_schema": schema}
+    print(json.dumps({"jsonrpc": "2.0", "id": call.get("id"), "result": result}), flush=True)
 """
 # Remembers in the process which items it has applied.
 SETTINGS = """
@@ -43,6 +58,10 @@ def folder(tmp_path, monkeypatch):
 
 def task(params, **keys):
     return {"name": "Probe", "module": "probe", "params": params, **keys}
+
+
+def saving(folder):
+    return f"handle.put_file('{folder}/page', args['pin'].encode()) or ApplyResult()"
 
 
 def calls(folder):
@@ -97,6 +116,112 @@ def test_plugin_run_keeps_no_secret_param(folder, pin):
     assert_nowhere(folder, outcome, str(pin))
 
 
+@pytest.mark.parametrize("is_cached", [False, True, "by 0.17.0"])
+def test_a_schema_without_its_capability_only_masks(folder, tmp_path, is_cached):
+    write(folder, task({"pin": PIN, "entry": "Lark-9921-q", "level": 1}))
+    (folder / "plugins/preflight-plugin-probe").write_text(UNDECLARED)
+    if is_cached:
+        preflight(folder, "plugin", "list")
+    if is_cached == "by 0.17.0":
+        (entry,) = tmp_path.rglob("probe-*.json")
+        stored = json.loads(entry.read_text())
+        del stored["undeclared_schemas"]
+        entry.write_text(json.dumps(stored))
+    outcome = traced(folder)
+    assert (outcome.code, "only to mask" in outcome.out) == (0, True), outcome.out
+    assert "plugin_param_deprecated" not in outcome.out
+    assert_nowhere(folder, outcome, PIN, "Lark-9921-q")
+    assert preflight(folder, "validate", "--strict", "site.yml").code == 0
+    verified = preflight(folder, "plugin", "verify", "probe", "--params", json.dumps({"pin": PIN}))
+    assert PIN not in verified.out + verified.err
+
+
+@pytest.mark.parametrize(
+    ("params", "keys"),
+    [
+        ({"pin": "{{ door }}"}, {}),
+        ({"pin": "{{ door | upper }}"}, {"when": "first.stdout != ''"}),
+        ({"pin": "{{ item | upper }}{{ first.stdout }}"}, {"for_each": ["{{ door }}"]}),
+        ({"doors": "{{ doors }}"}, {}),
+        ({}, {}),
+    ],
+)
+def test_a_masked_value_from_the_command_line_is_not_stored(folder, params, keys):
+    first = {"shell": {"script": "echo 1"}, "register": "first"}
+    plugins = {"probe": {"config": {} if params else {"master": "{{ door }}"}}}
+    tasks = first, task({**params, "room": "{{ room }}"}, **keys)
+    variables = {"doors": [{"code": "{{ door }}"}]}
+    write(folder, *tasks, declarations=SCHEMA, plugins=plugins, vars=variables)
+    if "for_each" in keys:  # the item is only a part of the value, so the schema must be cached
+        preflight(folder, "plugin", "list")
+    outcome = traced(folder, "-e", f"door={PIN}", "-e", "room=east")
+    assert outcome.code == 0, outcome.out + outcome.err
+    assert_nowhere(folder, outcome, PIN)
+    (request,) = folder.rglob("request.json")
+    assert json.loads(request.read_text())["overrides"] == ["door", "room=east"]
+
+
+def test_a_value_is_withheld_until_the_plugin_has_sent_its_schema(folder):
+    seen = {"shell": {"script": f"cp {folder}/.preflight/runs/*/request.json {folder}/seen"}}
+    late = task({"pin": "{{ door }}"}, when="first.stdout == ''")
+    write(folder, {**seen, "register": "first"}, late, declarations=SCHEMA)
+    outcome = run(folder, "apply", "-e", f"door={PIN}")
+    assert "door" in (folder / "seen").read_text()
+    assert_nowhere(folder, outcome, PIN)
+
+
+def test_a_retry_needs_a_withheld_value_again(folder, tmp_path):
+    gate = {"shell": {"script": f"test -e {tmp_path}/go"}}
+    write(folder, gate, task({"pin": "{{ door }}", "apply": saving(tmp_path)}), declarations=SCHEMA)
+    assert run(folder, "apply", "-e", f"door={PIN}").code == 1
+    refused = preflight(folder, "retry", alone=True)
+    assert (refused.code, "pass -e door=VALUE again" in refused.err) == (2, True), refused.err
+    assert preflight(folder, "retry", "-e", f"door={PIN}").code == 1
+    (tmp_path / "go").touch()
+    asked = PtyCommand(folder, [HEADLESS, "retry"], environment(folder))
+    asked.until("Value of the secret variable door: ")
+    asked.type(f"{PIN}\n")
+    assert asked.end() == 0, asked.shown
+    assert (tmp_path / "page").read_text() == PIN
+    assert_nowhere(folder, refused, PIN)
+
+
+def test_a_review_needs_the_same_withheld_value_again(folder, tmp_path):
+    write(folder, task({"pin": "{{ door }}", "apply": saving(tmp_path)}), declarations=SCHEMA)
+    checked = preflight(folder, "check", "site.yml", "-e", f"door={PIN}", "--save", "review.json")
+    assert_nowhere(folder, checked, PIN)
+    apply = "apply", "--reviewed", "review.json"
+    assert "pass -e door=VALUE again" in preflight(folder, *apply, alone=True).err
+    assert "takes the playbook" in preflight(folder, *apply, "-e", "room=east").err
+    assert preflight(folder, *apply, "-e", "door=another").code == 3
+    assert not (tmp_path / "page").exists()
+    applied = preflight(folder, *apply, "-e", f"door={PIN}")
+    assert (tmp_path / "page").read_text() == PIN
+    assert_nowhere(folder, applied, PIN, "door=another")
+
+
+def test_only_a_password_that_is_stored_gets_a_warning(folder):
+    write(folder, task({"pin": "{{ password }}"}), declarations=SCHEMA)
+    preflight(folder, "plugin", "list")
+    shown = run(folder, "apply", "-e", f"password={PIN}", "-e", "token=Lark-9921-q").out
+    assert ("-e password may" in shown, "-e token may" in shown) == (False, True)
+
+
+def test_a_later_apply_may_have_had_another_withheld_value(folder):
+    write(folder, task({"pin": "{{ door }}"}), declarations=SCHEMA)
+    run(folder, "apply", "-e", f"door={PIN}", "--run-id", "first")
+    run(folder, "apply", "-e", "door=another", "--run-id", "second")
+    assert repetition(read_run(folder / ".preflight/runs/first")).newer_run == "second"
+
+
+def test_plugin_run_keeps_no_masked_value_of_a_variable(folder):
+    write(folder, declarations=SCHEMA)
+    flags = "--params", json.dumps({"pin": "{{ door }}"}), "-t", "a", "-e", f"door={PIN}"
+    outcome = preflight(folder, "plugin", "run", "probe", *flags)
+    assert outcome.code == 0, outcome.err
+    assert_nowhere(folder, outcome, PIN)
+
+
 def test_params_are_not_recorded_if_the_plugin_has_never_started(folder):
     write(folder, task({"pin": PIN}), declarations="raise SystemExit(3)")
     outcome = run(folder)
@@ -105,8 +230,7 @@ def test_params_are_not_recorded_if_the_plugin_has_never_started(folder):
 
 
 def test_masking_triggers_no_other_guard_and_leaves_a_review_valid(folder, tmp_path):
-    apply = f"handle.put_file('{tmp_path}/page', args['pin'].encode()) or ApplyResult()"
-    write(folder, task({"pin": PIN, "apply": apply}), declarations=SCHEMA)
+    write(folder, task({"pin": PIN, "apply": saving(tmp_path)}), declarations=SCHEMA)
     checked = preflight(folder, "check", "site.yml", "--save", "review.json")
     assert_nowhere(folder, checked, PIN)
     for key in (folder / ".preflight").rglob("*key"):  # as in another checkout

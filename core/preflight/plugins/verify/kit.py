@@ -21,7 +21,7 @@ from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.exec_errors import describe_start_error
 from preflight.plugins.extensions import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA
 from preflight.plugins.launch import RunData
-from preflight.plugins.protocol import is_int
+from preflight.plugins.protocol import is_int, undeclared_schemas
 from preflight.plugins.schema import InvalidSchemaError, Schema
 from preflight.plugins.schema_marks import SchemaMarks
 from preflight.plugins.verify.conversation import (
@@ -254,7 +254,7 @@ class Kit:
     def _hide_secret_params(self) -> None:
         """Keep the given values that a schema marks as secret out of the report."""
         given = {"params_schema": self.call_args(self.args or {}), "config_schema": self.config}
-        for name, schema in self.schemas().items():
+        for name, schema in (self.schemas() | undeclared_schemas(self.handshake)).items():
             # Params that include the config have keys that their schema need not know.
             is_merged = name == "params_schema" and given[name] != (self.args or {})
             for secret in SchemaMarks(schema).secrets(given[name], with_unknown=not is_merged):

@@ -14,7 +14,14 @@ from preflight.events import Event, RunFinished
 from preflight.events.bus import Sink
 from preflight.events.masking.credentials import has_credential
 from preflight.events.masking.names import WARNED_IN_SAVED_REVIEW
-from preflight.request import Request, read_reviewed, reviewed_request, write_reviewed
+from preflight.request import (
+    Request,
+    read_reviewed,
+    reviewed_request,
+    withheld_names,
+    without_values,
+    write_reviewed,
+)
 from preflight.warnings import Warn
 from preflight_tui.command.shared.credentials.secret_vars import safer_way
 from preflight_tui.command.shared.formats.task_names import TaskNames
@@ -84,9 +91,9 @@ class ReviewWriter:
     def follow(self, engine: Engine, request: Request) -> None:
         """Record a check that is about to run, and warn of passwords that the file will hold."""
         engine.add_sink(self._differences.update)
-        engine.call_at_end(lambda: self._write(request, engine.run_id))
+        engine.call_at_end(lambda: self._write(request, engine))
         self._encrypted_key = engine.encrypted_review_key()
-        for override in request.overrides:
+        for override in engine.stored_request.overrides:
             name, _, value = override.partition("=")
             is_literal = bool(value) and not value.startswith(("secret:", "{{"))
             if is_literal and (has_credential(override) or WARNED_IN_SAVED_REVIEW.search(name)):
@@ -97,9 +104,10 @@ class ReviewWriter:
                     )
                 )
 
-    def _write(self, request: Request, run_id: str) -> None:
+    def _write(self, request: Request, engine: Engine) -> None:
+        request = without_values(request, withheld_names(engine.stored_request))
         self._differences.select(self._differences.groups(), on=True)
-        review = replace(self._differences.review(run_id), encrypted_key=self._encrypted_key)
+        review = replace(self._differences.review(engine.run_id), encrypted_key=self._encrypted_key)
         try:
             write_reviewed(reviewed_request(request, review), self._path)
         except OSError as exc:

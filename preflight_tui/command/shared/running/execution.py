@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import Prepared
+from preflight.engine.validation import masked_override_values
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
 from preflight.events import Event, TaskOutput
 from preflight.events.bus import Sink
@@ -63,7 +64,9 @@ def run_request(
     original_cwd = Path.cwd()  # a retry changes to the folder of the original run
     validation = TwoStepValidation(partial(show_notice, args))
     prepared = prepare_request(request, args, validation.before_claim, fetch=True)
-    warnings = [*warnings, *plain_secret_warnings(getattr(args, "var", []))]
+    masked = masked_override_values(prepared)  # these are neither printed nor stored
+    plain = [text for text in getattr(args, "var", []) if text.partition("=")[2] not in masked]
+    warnings = [*warnings, *plain_secret_warnings(plain)]
     warnings += prepared.service_warnings()
     prepared = replace(prepared, retry_warnings=[*prepared.retry_warnings, *warnings])
 
