@@ -12,6 +12,7 @@ from preflight.run.task import check_batching
 from preflight.targets.ssh import shell
 from preflight.targets.ssh.shell import RemoteShell
 from tests.support.builtin_run import run_tasks
+from tests.support.processes import sleepers, unique_duration, wait_for_no_sleepers
 from tests.support.ssh_fixtures import ssh_target
 from tests.support.waiting import wait_until
 
@@ -99,8 +100,8 @@ async def test_checks_do_not_follow_a_failed_change(servers, folder, scripts, fo
 async def test_hanging_check_holds_back_neither_the_change_before_it_nor_a_cancel(
     servers, folder, scripts, folder_check
 ):
-    pid_file, events = folder / "pid", []
-    folder_check(f"sleep 600 & echo $! >{pid_file}; wait")
+    seconds, events = unique_duration(), []
+    folder_check(f"sleep {seconds} & wait")
     tasks = run("true"), {"directory": {"path": str(folder)}}
     running = asyncio.create_task(
         run_tasks(ssh_target(servers.get()), folder, *tasks, sink=events.append)
@@ -109,12 +110,27 @@ async def test_hanging_check_holds_back_neither_the_change_before_it_nor_a_cance
     def statuses():
         return [event.status for event in events if isinstance(event, TaskFinished)]
 
-    await asyncio.to_thread(wait_until, lambda: statuses() and pid_file.exists())
+    await asyncio.to_thread(wait_until, lambda: statuses() and sleepers(seconds))
     assert statuses() == ["changed"]
     running.cancel()
     await asyncio.wait([running])
-    process = f"/proc/{pid_file.read_text().strip()}/cwd"
-    await asyncio.to_thread(wait_until, lambda: not os.path.exists(process))
+    await wait_for_no_sleepers(seconds)
+
+
+async def test_hanging_check_is_stopped_if_the_run_ends_before_its_task(
+    servers, folder, scripts, folder_check
+):
+    seconds = unique_duration()
+    folder_check(f"sleep {seconds} & wait")
+
+    def let_the_check_start(event):
+        if isinstance(event, TaskFinished):
+            wait_until(lambda: sleepers(seconds))
+
+    tasks = run("true"), {"directory": {"path": str(folder)}, "cancelled": True}
+    finished = await run_tasks(ssh_target(servers.get()), folder, *tasks, sink=let_the_check_start)
+    assert [task.status for task in finished] == ["changed", "cancelled"]
+    await wait_for_no_sleepers(seconds)
 
 
 async def test_hanging_check_that_nobody_needs_is_stopped(

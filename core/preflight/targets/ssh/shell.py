@@ -288,9 +288,15 @@ class RemoteShell:
         return sent
 
     def close(self) -> asyncio.Event | None:
-        """Let both shells exit. Returns the event of :meth:`ControlShell.close`, if any."""
+        """Let both shells exit. Returns the event of :meth:`ControlShell.close`, if any.
+
+        A follower that is still running is killed, because no task will ever ask for its answer.
+        """
+        follower, control = self._leftover, self._control
+        if control and isinstance(follower, Follower) and not follower.operation.ended.is_set():
+            control.request_kill(follower.op, follower.operation.pid, round(TERM_S * 100))
         self._work.close()
-        return self._control.close() if self._control is not None else None
+        return control.close() if control is not None else None
 
     def _send_request(
         self,
@@ -663,6 +669,10 @@ class ControlShell:
         else:
             self._register_later(op, operation, _REGISTER_S)
 
+    def request_kill(self, op: str, leader: int, grace: int) -> None:
+        """Start a kill, which goes on even if this shell is closed. ``grace`` is in 1/100 s."""
+        self.send(f"K {op} {leader if leader > 1 else '-'} {grace}")
+
     async def kill(self, op: str, leader: int, *, within_s: float) -> KillResult | None:
         """Kill an operation's processes, or return ``None`` if there is no reply in time."""
         replies = self._replies[op] = list[KillResult]()
@@ -671,7 +681,7 @@ class ControlShell:
         async def request(grace: int) -> None:
             nonlocal requests
             requests += 1
-            self.send(f"K {op} {leader if leader > 1 else '-'} {grace}")
+            self.request_kill(op, leader, grace)
             while len(replies) < requests and self.usable:
                 self._replied.clear()
                 await self._replied.wait()
