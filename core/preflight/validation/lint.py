@@ -46,10 +46,8 @@ _LOWERCASE_SYSTEMS = (
 _COMMENT = lazy_pattern(
     r"(?im)\{#[\s-](?s:.*?)(?:#\}|\Z)|(?:^|\s)(?:#|//|/\*|<!--).*|^\s*(?:;|::|rem\s).*"
 )
-# What directly precedes a value: "key=", "user:", a "key: " of YAML or JSON, or nothing at all.
-_BEFORE_VALUE = lazy_pattern(
-    r"""(?m)(?:=[ \t]*|(?:^[ \t-]*\w[\w.-]*|["']):[ \t]+|:)["']?|^[ \t]*(?=secret:\S+[ \t\r]*$)"""
-)
+# The start of a line that prints a message, up to a later word of that message.
+_IN_MESSAGE = lazy_pattern(r"(?i)\s*(?:echo|printf|logger|write-\w+)\s.*[^=\s]\s+")
 _TEMPLATE = lazy_pattern(r"\{\{.*?\}\}", re.DOTALL)
 _ACCOUNT_VARIABLE = lazy_pattern(
     r"(?<![\w.])(?:facts\.)?env(?:\.|\[['\"])"
@@ -204,12 +202,11 @@ def secrets_as_text(texts: Iterable[Text], names: Collection[str]) -> Iterator[N
     pattern = re.compile(rf"{REFERENCE}\s*({longest_first})(?![\w.-])", re.IGNORECASE)
     is_reference: dict[str, bool] = {}
     for text in texts:
-        code = _COMMENT.sub("", text.text)
-        value_starts = {match.end() for match in _BEFORE_VALUE.finditer(code)}
-        for match in pattern.finditer(code):
+        for match in pattern.finditer(_COMMENT.sub("", text.text)):
             reference = REFERENCE + match[1]
             if text.file or text.text != reference:
-                is_value = match.start() in value_starts
+                before = match.string[: match.start()].rpartition("\n")[2]
+                is_value = not (re.search(r"[\w-]\Z", before) or _IN_MESSAGE.fullmatch(before))
                 is_certain = match[0] == text.text or (match[0] == reference and is_value)
                 is_reference[match[1]] = is_reference.get(match[1]) or is_certain
     for name, is_certain in is_reference.items():
