@@ -15,6 +15,7 @@ BINARY: int = getattr(os, "O_BINARY", 0)
 
 _REPLACE_RETRIES = 40 if sys.platform == "win32" else 0
 _RETRY_DELAY_S = 0.05
+_MAX_STEM_BYTES = 64
 
 
 def atomic_write(path: Path, data: bytes, *, mode: int = 0o600, durable: bool = False) -> None:
@@ -39,7 +40,7 @@ def atomic_open(path: Path, *, mode: int = 0o600, durable: bool = False) -> Gene
             yield file
         return
     destination = Path(os.path.realpath(path)) if os.path.islink(path) else path
-    temporary = destination.with_name(f".{destination.name}.{os.getpid()}")
+    temporary = destination.with_name(_temporary_name(destination.name))
     flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | BINARY
     try:
         temporary.unlink(missing_ok=True)  # a leftover would keep its mode, or be a link
@@ -56,6 +57,15 @@ def atomic_open(path: Path, *, mode: int = 0o600, durable: bool = False) -> Gene
         raise
     if durable:
         sync_directory(destination.parent)
+
+
+def _temporary_name(name: str) -> str:
+    """Return a short name that differs for each file and process. ``name`` may be at the limit."""
+    if len(encoded := os.fsencode(name)) > _MAX_STEM_BYTES:
+        import hashlib  # slow to import
+
+        name = hashlib.sha256(encoded).hexdigest()
+    return f".{name}.{os.getpid()}"
 
 
 def replace(source: str | os.PathLike[str], destination: str | os.PathLike[str]) -> None:

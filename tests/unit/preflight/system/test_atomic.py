@@ -166,3 +166,12 @@ def test_only_windows_waits_for_a_reader_to_let_go(tmp_path, monkeypatch, platfo
         atomic.__spec__.loader.exec_module(fresh_copy)
         fresh_copy.atomic_write(tmp_path / "state", b"new")
     assert (tmp_path / "state").read_bytes() == content
+
+
+@pytest.mark.parametrize("stem", ["a" * 254, "映" * 84], ids=["ascii", "wide"])
+def test_longest_names_can_be_written_side_by_side(tmp_path, stem):
+    with atomic_open(tmp_path / f"{stem}1") as first, atomic_open(tmp_path / f"{stem}2") as second:
+        first.write(b"1")
+        second.write(b"2")
+    found = {file.name: file.read_text() for file in tmp_path.iterdir()}
+    assert found == {f"{stem}1": "1", f"{stem}2": "2"}
