@@ -42,6 +42,7 @@ from preflight.parsing.text_file import (
 DocumentPath: TypeAlias = Sequence[str | int]
 """The keys and indexes that lead to a value in a document."""
 
+_MAX_NODES = 2_000_000  # keys and values as written: 20 for each of 100,000 hosts
 _MAX_VALUES = 500_000  # how many values aliases may add to a document
 
 # Only numbers that round-trip are numbers. 0644, 1e3, 1.10, +1 and 1_000 stay strings, so they
@@ -59,13 +60,19 @@ _COMMENT = re.compile(r"\s+#[^\s#]")
 PLAIN = "plain"  # the tag of an unquoted, untagged scalar; scalar() decides its type
 
 
-class _Resolver:
-    """Loader hooks that disable PyYAML's type guessing and limit the nesting depth.
+class _TooManyNodesError(Exception):
+    """A file has more than ``_MAX_NODES`` keys and values."""
 
-    libyaml composes recursively in C, where very deep nesting would overflow the stack.
+
+class _Resolver:
+    """Loader hooks that disable PyYAML's type guessing, and limit the nesting depth and the size.
+
+    libyaml composes recursively in C, where very deep nesting would overflow the stack. A node
+    takes hundreds of bytes of memory, although it may take only two bytes in the file.
     """
 
     _depth = 0
+    _nodes = 0
 
     def resolve(self, kind: type, value: str, implicit: tuple[bool, bool] | bool) -> str:
         if kind is yaml.ScalarNode:
@@ -76,6 +83,9 @@ class _Resolver:
         self._depth += 1
         if self._depth > MAX_DEPTH:
             raise yaml.YAMLError(TOO_DEEP)
+        self._nodes += 1
+        if self._nodes > _MAX_NODES:
+            raise _TooManyNodesError
 
     def ascend_resolver(self) -> None:
         self._depth -= 1
@@ -191,6 +201,9 @@ def parse_source(file: str, text: str, builder_type: type[Builder] | None = None
     """Parse YAML text; ``file`` is the name used in error messages."""
     try:
         root = _compose(file, text)
+    except _TooManyNodesError:
+        message = f"exceeds the limit of {_MAX_NODES:,} keys and values: split it"
+        raise ConfigError([Problem(message, file=file)]) from None
     except yaml.MarkedYAMLError as exc:
         raise ConfigError([syntax_problem(file, text, exc)]) from exc
     except ReaderError as exc:

@@ -229,3 +229,17 @@ def test_empty_documents_are_ignored(text: str) -> None:
 def test_a_second_document_is_never_dropped() -> None:
     with pytest.raises(ConfigError, match=r"f:3:1: .* only one document"):
         parse_source("f", "a: 1\n---\n---\nb: 2\n")
+
+
+def test_values_are_counted_while_parsing(monkeypatch):
+    monkeypatch.setattr("preflight.parsing.source._MAX_NODES", 1000)
+    assert parse_source("a.yml", f"[{'1,' * 999}]").data == [1] * 999
+    with pytest.raises(ConfigError, match=r"a\.yml.*limit of 1,000 keys and values: split it"):
+        parse_source("a.yml", f"[{'1,' * 1000} }} the parser never gets to this mistake")
+
+
+@pytest.mark.tier("full")
+def test_inventory_of_100_000_hosts_is_within_the_limit():
+    host = "- {name: pc%d, address: a, port: 22, groups: [a, b], vars: {a: 1, b: 2, c: 3}}\n"
+    text = "hosts:\n" + "".join(host % number for number in range(100_000))
+    assert len(parse_source("hosts.yml", text).data["hosts"]) == 100_000
