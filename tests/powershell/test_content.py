@@ -1,6 +1,7 @@
 """``download``, ``archive``, ``symlink``, ``authorized_key`` and ``validate`` on Windows."""
 
 import asyncio
+import gzip
 import os
 
 import pytest
@@ -9,6 +10,7 @@ from preflight.errors import ModuleError
 from preflight.interfaces.target import ExecResult
 from preflight.transfers.staging import staging_name
 from tests.support.content import CHECKSUM, FILM, public_key, web, write_archive
+from tests.support.http_proxy import site
 from tests.support.web_scenarios import disagreements
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.targets import shares_powershell
@@ -137,6 +139,15 @@ async def test_download_unpacks_only_complete_gzip_data(bench, machine, web):
         await bench.apply("download", url=f"{web.url}/gzip-cut", dest=r"C:\Films\film")
     assert not list(machine.path(r"C:\Films").glob("*"))
     await bench.apply("download", url=f"{web.url}/gzip", dest=r"C:\Films\film")
+    assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
+
+
+async def test_download_waits_and_unpacks_several_layers(bench, machine):
+    body = gzip.compress(gzip.compress(gzip.compress(FILM)))
+    with site() as server:
+        server.answers.append(("429 Busy\r\nRetry-After: 1", b""))
+        server.answers += [("200 OK\r\nContent-Encoding: gzip, UTF-8, x-gzip, gzip", body)] * 2
+        await bench.apply("download", url=server.url, dest=r"C:\Films\film")
     assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
 
 

@@ -53,7 +53,7 @@ class Scenario:
         self.name = "file.gz" if self.is_gzip and not self.decodes else "file"
         self.framing = rng.choice(["length", "length", "chunked", "close"])
         self.interim = rng.choice([""] * 8 + ["100 Continue", "103 Early Hints"])
-        self.has_checksum = rng.random() < 0.6
+        self.has_checksum = rng.random() < 0.6 or not self.content  # an empty file needs one
         self.is_cut = self.framing != "close" and len(self.body) > 100 and rng.random() < 0.5
         self.ranges = rng.choice(RANGES)
         self.start(cut=False)

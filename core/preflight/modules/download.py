@@ -44,8 +44,7 @@ By default, the target downloads the file, and a POSIX target needs `curl` to do
 display and `--bandwidth-limit` apply only to that upload, never to a download from the server. If
 several targets need the file at the same time, the controller downloads it once for all of them.
 
-The side that downloads the file verifies the server's certificate against its own list of trusted
-certificate authorities.
+The side that downloads the file uses its own [proxy and certificate authorities](../http.md).
 
 ## Download with a token or a password
 
@@ -63,14 +62,19 @@ headers and credentials are never sent there.
 
 Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 
-If the server compresses the file with gzip, the task decompresses it. The disk then needs room for
-both the compressed and the decompressed file, and a POSIX target needs the program `gzip`. Other
-compression formats are refused. The task may request such a file twice, so a link that works only
-once can fail.
+If the server compresses the file with gzip, the task decompresses it, once for each `gzip` in
+`Content-Encoding` and at most five times. The disk then needs room for both the compressed and the
+decompressed file, and a POSIX target needs the program `gzip`. Other compression formats are
+refused. The task may request such a file twice, so a link that works only once can fail.
 
 The file stays compressed if the compressed file matches `checksum`. Without a checksum, the file
 stays compressed if `url` or `dest` has an extension such as `.gz`, or if `headers` contains
 `Accept-Encoding`.
+
+## Wait for a busy server
+
+If the server answers with the status 429 or 503 and the header `Retry-After`, the task waits that
+long, and tries again. If the waits would add up to more than `timeout`, the task fails at once.
 
 ## Resume an interrupted download
 
@@ -189,7 +193,7 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     via: Literal["target", "controller"] = "target"
     """Which side downloads the file from the server."""
     timeout: Duration = "1m"
-    """How long to wait when the server sends no data."""
+    """How long to wait when the server sends no data, or says that it is busy."""
     mode: Mode | int | None = None
     """POSIX only: the [permissions](file.md#set-a-files-permissions-and-owner), in octal or
     [symbolic](file.md#write-symbolic-modes-as-for-chmod)."""

@@ -4,9 +4,9 @@ Both values of ``via`` give the file that ``curl -L`` would, with the cookies th
 Apart from the rules for redirects in ``web/http.py``, these differences are deliberate:
 
 - Only the statuses 200 and 203 deliver a file.
-- A file that comes with ``Content-Encoding: gzip`` is fetched again and unpacked. It stays as sent
-  if that matches ``checksum``. Without a checksum, it stays as sent if ``url`` or ``dest`` has an
-  extension such as ``.gz``, or if ``headers`` has ``Accept-Encoding``.
+- A file that comes with ``Content-Encoding: gzip`` is fetched again, and unpacked once for each
+  ``gzip``. It stays as sent if that matches ``checksum``. Without a checksum, it stays as sent if
+  ``url`` or ``dest`` has an extension such as ``.gz``, or if ``headers`` has ``Accept-Encoding``.
 - If the server rejects the request for the rest of a file, the file is fetched whole.
 - A run stops a download that a lost connection has left running on the target.
 """
@@ -31,6 +31,7 @@ from preflight.transfers.tree import Tree
 
 _GZIP = ("gzip", "x-gzip")
 _COMPRESSIONS = (*_GZIP, "br", "compress", "deflate", "zstd")
+_MAX_GZIP_LAYERS = 5
 _FULL_BYTES = 1024 * 1024  # a disk with less free space counts as full
 
 
@@ -152,15 +153,18 @@ class Download(NamedTuple):
         while True:
             room = None if spool.free_bytes is None else spool.free_bytes + spool.size
             request = request._replace(offset=spool.size, max_bytes=room)
-            response = await fetch(request, spool.send, has_checksum=bool(self.sha256))
+            response = await fetch(
+                request, spool.send, has_checksum=bool(self.sha256), report=ctx.report_progress
+            )
             await spool.measure()
             if response.error:
                 await self._raise_unless_resumable(request, response, spool)
                 ctx.report_progress(f"resuming the download: {response.error}")
                 continue
             actual = await spool.digest()
-            if actual != self.sha256 and not request.decode and self._needs_decoding(response):
-                request = request._replace(decode=True)
+            layers = 0 if actual == self.sha256 else self._layers_to_unpack(response)
+            if layers > request.gzip_layers:
+                request = request._replace(gzip_layers=layers)
             elif actual != self.sha256 and request.offset and not restarted:
                 restarted = True  # the earlier part may have been damaged
             else:
@@ -179,20 +183,24 @@ class Download(NamedTuple):
             raise ModuleError(f"no space left on the {spool.machine}: {free}")
         # Only a checksum makes it safe to resume. curl also saves the body of some odd statuses.
         is_intact = response.has_file or not response.status or spool.size == request.offset
-        if not (self.sha256 and is_intact) or request.decode:
+        if not (self.sha256 and is_intact) or request.gzip_layers:
             await spool.discard()
         if not response.has_file or spool.size <= request.offset:
             is_down = response.has_file or not response.status or _is_temporary(response.status)
             raise (ServerDownError if is_down else ModuleError)(response.error)
 
-    def _needs_decoding(self, response: Response) -> bool:
+    def _layers_to_unpack(self, response: Response) -> int:
         if self.keeps_encoding and not self.sha256:
-            return False
+            return 0
         encodings = ",".join(response.values("content-encoding")).lower().replace(",", " ").split()
-        if len(encodings) == 1 and encodings[0] in _GZIP:
-            return True
-        # Other values are mistakes of the server, such as UTF-8.
-        if not self.sha256 and (used := [name for name in encodings if name in _COMPRESSIONS]):
-            problem = f"the server compresses it with {' and '.join(used)}"
-            raise ModuleError(f"{problem}: to keep it so, add the header Accept-Encoding")
-        return False
+        # Other names are mistakes of the server, such as UTF-8.
+        used = [name for name in encodings if name in _COMPRESSIONS]
+        if others := sorted(set(used).difference(_GZIP)):
+            problem = f"the server compresses it with {' and '.join(others)}"
+        elif len(used) > _MAX_GZIP_LAYERS:
+            problem = f"the server compresses it more than {_MAX_GZIP_LAYERS} times"
+        else:
+            return len(used)
+        if self.sha256:
+            return 0  # the caller reports that the checksum differs
+        raise ModuleError(f"{problem}: to keep it so, add the header Accept-Encoding")

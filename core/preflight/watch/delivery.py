@@ -15,6 +15,7 @@ import threading
 import warnings
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from http import HTTPStatus
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -35,6 +36,7 @@ from preflight.watch.outbox import DeliveryError
 
 TIMEOUT_S = 30.0
 
+_USER_AGENT = f"preflight-tui/{__version__}"
 _MAX_ERROR_BYTES = 64 * 1024
 _BAD_MESSAGE = (400, 413, 422)
 _BAD_TIME_OR_ADDRESS = (401, 404, 408, 429, 503)
@@ -118,29 +120,7 @@ async def _in_thread(work: Callable[[], None]) -> None:
 
 
 def _request(address: str, body: bytes | None, headers: Mapping[str, str]) -> None:
-    import requests  # slow import
-
-    try:
-        with requests.request(
-            "GET" if body is None else "POST",
-            address,
-            data=body,
-            headers={"User-Agent": f"preflight-tui/{__version__}", **headers},
-            timeout=TIMEOUT_S,
-            stream=True,  # the answer's body may be endless
-            allow_redirects=False,  # they drop the body, and a sign-in page answers with 200
-        ) as response:
-            status = response.status_code
-            answer = next(response.iter_content(64), b"") if body is None else b""
-    except requests.exceptions.SSLError:
-        hint = "for a private authority, set REQUESTS_CA_BUNDLE"
-        raise DeliveryError(f"the server's certificate was not accepted; {hint}") from None
-    except requests.Timeout:
-        raise DeliveryError(f"no answer within {TIMEOUT_S:g} s", "destination") from None
-    except ValueError:
-        raise DeliveryError("the URL or a header is not valid") from None
-    except OSError:
-        raise DeliveryError("the connection failed") from None
+    status, answer = _exchange(address, body, headers)
     if ignored := _IGNORED_HEARTBEAT.match(answer):
         raise DeliveryError(f"the service ignored it ({ignored[1].decode()}): check its address")
     problem = f"the server answered with HTTP {status}"
@@ -152,6 +132,46 @@ def _request(address: str, body: bytes | None, headers: Mapping[str, str]) -> No
         raise DeliveryError(problem, "message")
     if not 200 <= status < 300:
         raise DeliveryError(problem, "destination" if status in _BAD_TIME_OR_ADDRESS else "either")
+
+
+def _exchange(address: str, body: bytes | None, headers: Mapping[str, str]) -> tuple[int, bytes]:
+    """Return the status, and for a heartbeat the start of the answer, which may be endless.
+
+    Redirects are not followed, because they drop the body, and a login page answers with 200.
+    """
+    import ssl
+
+    import urllib3  # slow to import, like the modules below
+    import urllib3.util
+
+    from preflight.module_support.web.authorities import certificate_advice
+    from preflight.module_support.web.connection import NETWORK_ERRORS, open_url
+    from preflight.module_support.web.proxies import ProxyError
+    from preflight.module_support.web.statuses import login_problem
+    from preflight.module_support.web.urls import parse_url
+
+    try:
+        # urllib3 also escapes characters such as |, which some servers refuse.
+        url = parse_url(urllib3.util.parse_url(address).url)
+        fields = urllib3.HTTPHeaderDict({"User-Agent": _USER_AGENT, "Accept": "*/*"})
+        fields.update(headers)
+        if url.authorization:
+            fields["Authorization"] = url.authorization
+        with open_url(url, fields, TIMEOUT_S, body) as reply:
+            if reply.status == HTTPStatus.PROXY_AUTHENTICATION_REQUIRED:
+                raise ProxyError(login_problem(reply.proxy))
+            return reply.status, reply.body.read(64) if body is None else b""
+    except ProxyError as exc:
+        raise DeliveryError(str(exc), "destination") from None
+    except ssl.SSLError:
+        problem = "the server's certificate was not accepted"
+        raise DeliveryError(f"{problem}; {certificate_advice()}") from None
+    except (TimeoutError, urllib3.exceptions.ReadTimeoutError):
+        raise DeliveryError(f"no answer within {TIMEOUT_S:g} s", "destination") from None
+    except ValueError:
+        raise DeliveryError("the URL or a header is not valid") from None
+    except NETWORK_ERRORS:
+        raise DeliveryError("the connection failed") from None
 
 
 def _apprise(address: str) -> Any:  # noqa: ANN401  # the library is optional

@@ -117,7 +117,7 @@ def test_missing_wheels_are_reported_with_a_download_command(tmp_path):
 
 def test_markers_are_evaluated_for_the_target(tmp_path, monkeypatch):
     # What this library needs depends on the version of Python.
-    monkeypatch.setattr("preflight.bundles.libraries._PRODUCT", "httpx2")
+    monkeypatch.setattr("preflight.bundles.libraries._PRODUCT", "referencing")
     assert "typing-extensions" in download_hint(tmp_path, "3.12") - download_hint(tmp_path, "3.16")
 
 

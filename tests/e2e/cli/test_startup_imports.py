@@ -12,7 +12,7 @@ from tests.support.command import environment
 from tests.support.waiting import TIMEOUT_S
 
 UNREACHABLE_INVENTORY = "inventory: {hosts: [{name: x, address: 127.0.0.1, port: 1}]}"
-LIBRARIES = ("asyncssh", "winrm", "textual", "rich", "jsonschema", "jinja2", "requests")
+LIBRARIES = ("asyncssh", "winrm", "textual", "rich", "jsonschema", "jinja2", "urllib3")
 UNUSED_MODULES = (
     "html",
     "pickle",

@@ -27,6 +27,24 @@ class Url(NamedTuple):
     def __str__(self) -> str:
         return self.origin + self.path + self.query
 
+    @property
+    def scheme(self) -> str:
+        return self.origin.partition("://")[0]
+
+    @property
+    def authority(self) -> str:
+        """The host, and the port unless it is the scheme's default."""
+        return self.origin.partition("://")[2]
+
+    @property
+    def host(self) -> str:
+        """The name or address, without the brackets of IPv6."""
+        return urlsplit(self.origin).hostname or ""
+
+    @property
+    def port(self) -> int:
+        return urlsplit(self.origin).port or _PORTS[self.scheme]
+
 
 def parse_url(text: str, base: Url | None = None) -> Url:
     """Parse a URL, which may be relative to ``base``.

@@ -115,7 +115,7 @@ try {
         $file.Position = $start
         $body = Wait-Result ($response.Content.ReadAsStreamAsync())
         $sink = $file
-        if ($Params.decode -and "$($content.ContentEncoding)" -match 'gzip') {
+        if ($Params.gzip_layers -and ($result.headers -match '^Content-Encoding:.*gzip')) {
             $packed = [IO.FileStream]::new("$claim-gz", 'Create', 'ReadWrite', 'Read', 1)
             $sink = $packed
         }
@@ -124,6 +124,16 @@ try {
             throw 'the transfer ended early'
         }
         if ($packed -and $packed.Length) {
+            for ($layer = $Params.gzip_layers; $layer -gt 1; $layer--) {
+                $outer = $packed
+                $packed = [IO.FileStream]::new("$claim-gz$layer", 'Create', 'ReadWrite', 'Read', 1, [IO.FileOptions]::DeleteOnClose)
+                try {
+                    Expand-Gzip $outer $packed
+                }
+                finally {
+                    $outer.Dispose()
+                }
+            }
             Expand-Gzip $packed $file
         }
     }
