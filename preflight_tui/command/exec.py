@@ -1,18 +1,15 @@
-"""``exec``: run one command on targets, as a recorded run."""
+"""``exec``: run one command or one module on targets, as a recorded run."""
 
 from __future__ import annotations
 
-import time
 from argparse import ArgumentParser, Namespace
-from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
-from uuid import uuid4
 
 from preflight.errors import ConfigError
 from preflight.events import Event, RunStarted, TargetFinished
 from preflight.events.warning_gate import warning_event
-from preflight.project.inventory.loader import find_project, select
+from preflight.project.inventory.loader import Project, find_project, select
 from preflight.project.playbook.ad_hoc import (
     NO_INPUT_ON_WINDOWS,
     PASSWORD_VARIABLE,
@@ -20,31 +17,30 @@ from preflight.project.playbook.ad_hoc import (
     implies_windows,
     sh_script,
 )
-from preflight.records.run_folders import command_names, commands_folder, list_runs
-from preflight.system.atomic import atomic_write
-from preflight.system.paths import ensure_private_directory
 from preflight_tui.command.shared import piped_input
 from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
     COMMAND_WITHOUT_DASHES,
     add_become_user_flag,
+    add_module_flags,
+    add_plugin_flags,
     add_run_flags,
-    add_secret_variable_flag,
     add_target_flag,
+    add_variable_flags,
     become_user_error,
 )
 
 if TYPE_CHECKING:
     from preflight.engine.lifecycle import Engine
 
-_KEEP_UNUSED_S = 3600  # a concurrent command may not have started its run yet
+_MODULE_FLAGS = ("--params", "--config", "--apply", "--plugin-dir", "--plugin-dir-only")
 
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     parser.add_argument(
         "command",
-        nargs="+",
+        nargs="*",
         metavar="COMMAND",
         help="after --: a program and its arguments, or one quoted script for sh or PowerShell",
     )
@@ -63,26 +59,61 @@ def add_arguments(parser: ArgumentParser) -> None:
         action="store_true",
         help="send standard input to the command on every target; not on Windows",
     )
-    add_secret_variable_flag(parser)
+    parser.add_argument(
+        "--template",
+        action="store_true",
+        help="render {{ }} in the command for each target",
+    )
+    parser.add_argument(
+        "--module",
+        metavar="NAME",
+        help="run a built-in module or a plugin instead of a command; it only checks by default",
+    )
+    add_module_flags(parser)
+    add_variable_flags(parser)
+    add_plugin_flags(parser)
     add_run_flags(parser)
     parser.set_defaults(shows_output=True)
 
 
 def usage_error(args: Namespace) -> str:
-    """Return an error message if the command is empty or does not follow ``--``."""
+    """Return an error message if the command is missing, or if a flag would have no effect."""
+    error = _command_error(args) if args.module is None else _module_error(args)
+    return error or become_user_error(args)
+
+
+def _command_error(args: Namespace) -> str:
+    for flag in _MODULE_FLAGS:
+        if getattr(args, flag[2:].replace("-", "_")) not in (None, False, []):
+            return f"{flag} needs --module; a command after -- always runs"
     if "--" not in args.argv or args.argv[args.argv.index("--") + 1 :] != args.command:
         return COMMAND_WITHOUT_DASHES
-    if error := become_user_error(args):
-        return error
-    return "" if args.command[0].strip() else "the command is empty"
+    if args.var and not args.template:
+        return "-e needs --template, without which the command cannot read variables"
+    return "" if args.command and args.command[0].strip() else "the command is empty"
+
+
+def _module_error(args: Namespace) -> str:
+    if not args.module.strip():
+        return "--module is empty: name a built-in module or a plugin"
+    if args.command:
+        return """--module takes no command: pass its params, as in --params '{"name": "cron"}'"""
+    if args.stdin:
+        return "--stdin is not for --module: save the data in a file, and name that in --params"
+    if args.template:
+        return "--template is not for --module, whose params are always rendered: omit it"
+    return ""
 
 
 def run(args: Namespace) -> int:
-    """Run the command and stream its output."""
+    """Run the command and stream its output, or run the module."""
     from preflight.request import Request
     from preflight_tui.command.shared.running.execution import run_request  # slow import
+    from preflight_tui.command.shared.running.one_off import saved_playbook
 
     project = find_project(Path.cwd())
+    if args.module is not None:
+        return _run_module(project, args)
     is_windows = {implies_windows(host.transport) for host in select(project, args.target)}
     if args.stdin and True in is_windows:
         raise ConfigError(NO_INPUT_ON_WINDOWS)
@@ -93,27 +124,48 @@ def run(args: Namespace) -> int:
         become=args.become,
         user=args.become_user or "",
         has_input=args.stdin,
+        renders=args.template,
     )
-    request = Request(
-        playbook=save_playbook(project.folder, text),
-        targets=args.target,
-        secret_vars=sources(args.secret_var),
-        stdin=stdin,
-    )
-    if args.stdin:
+    with saved_playbook(project.folder, text) as playbook:
+        request = Request(
+            playbook=playbook,
+            targets=args.target,
+            overrides=args.var,
+            secret_vars=sources(args.secret_var),
+            stdin=stdin,
+        )
+        if args.stdin:
+            return run_request(request, args)
+        refusals = list(piped_input.refusals(sh_script(args.command)))
+        observer = None if refusals else _watch_stdin
+        return run_request(request, args, observer=observer, warnings=refusals)
+
+
+def _run_module(project: Project, args: Namespace) -> int:
+    from preflight.engine.queries import search_plugins
+    from preflight.modules import BUILTINS, is_builtin
+    from preflight.request import Request
+    from preflight_tui.command.shared.running.execution import run_request
+    from preflight_tui.command.shared.running.one_off import module_playbook, saved_playbook
+    from preflight_tui.command.shared.running.preparation import plugin_search
+
+    name, search = args.module, plugin_search(args)
+    is_plugin = not is_builtin(name, search_plugins(search, project).names)
+    if args.config is not None and not is_plugin:
+        raise ConfigError(f"--config is for plugins, and {name} is built in: use --params")
+    args.shows_output = not is_plugin and BUILTINS[name].is_command
+    hosts = select(project, args.target)
+    text = module_playbook("exec --module", name, args, hosts, is_plugin=is_plugin)
+    with saved_playbook(project.folder, text) as playbook:
+        request = Request(
+            playbook=playbook,
+            dry_run=not args.apply,
+            targets=args.target,
+            overrides=args.var,
+            secret_vars=sources(args.secret_var),
+            plugins=search,
+        )
         return run_request(request, args)
-    refusals = list(piped_input.refusals(sh_script(args.command)))
-    observer = None if refusals else _watch_stdin
-    return run_request(request, args, observer=observer, warnings=refusals)
-
-
-def save_playbook(project: Path, text: str) -> Path:
-    """Store the playbook of a one-off command for as long as its run is kept."""
-    playbook = commands_folder(project) / f"{uuid4().hex}.yml"  # never another command's
-    ensure_private_directory(playbook.parent)
-    _remove_unused_playbooks(project)
-    atomic_write(playbook, text.encode())
-    return playbook
 
 
 def _watch_stdin(engine: Engine) -> None:
@@ -127,12 +179,3 @@ def _watch_stdin(engine: Engine) -> None:
             engine.bus.emit(warning_event(warning))
 
     engine.add_sink(check)
-
-
-def _remove_unused_playbooks(project: Path) -> None:
-    """Remove the playbooks of commands that never started, or whose runs were deleted by hand."""
-    used = command_names(list_runs(project))
-    for path in commands_folder(project).glob("*.yml"):
-        with suppress(OSError):
-            if path.name not in used and time.time() - path.stat().st_mtime > _KEEP_UNUSED_S:
-                path.unlink()

@@ -21,6 +21,7 @@ _DRY_RUN_HINTS = {
     "apply": "did you mean 'check'? That command changes nothing",
     "retry": "'check PLAYBOOK' shows what is left to change",
     "exec": "'inventory list' shows the targets",
+    "exec --module": "without --apply, it only checks",
     "demo": "it only writes to a folder of its own",
     "plugin run": "without --apply, it only checks",
 }
@@ -65,7 +66,10 @@ def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Flag]) -> l
     Unknown words are left for the parser to report.
     """
     spelled = list(argv)
-    only_checks = command == "plugin run" and "--apply" not in argv
+    options = argv[: argv.index("--")] if "--" in argv else argv
+    if command == "exec" and any(word.partition("=")[0] == "--module" for word in options):
+        command = "exec --module"
+    only_checks = command in ("plugin run", "exec --module") and "--apply" not in argv
     for index, argument in enumerate(argv):
         if argument == "--":
             break

@@ -36,6 +36,7 @@ from preflight.plugins.inspection import Inspection, inspect
 from preflight.plugins.last_known import last_failure
 from preflight.plugins.own_files import own_files
 from preflight.plugins.schema import InvalidSchemaError, Schema
+from preflight.project.playbook.ad_hoc import PLUGIN_RUN
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.plugin_sources import is_command_line
 from preflight.templating.template import has_template
@@ -84,7 +85,9 @@ def early_starts(prepared: Prepared) -> list[EarlyStart]:
 
 
 def _plugins_to_validate(prepared: Prepared) -> list[DiscoveredPlugin]:
-    if prepared.request.health == "only" or is_command_line(prepared.playbook.path.parent):
+    playbook = prepared.playbook
+    is_plugin_run = is_command_line(playbook.path.parent) and playbook.name.startswith(PLUGIN_RUN)
+    if prepared.request.health == "only" or is_plugin_run:
         return []  # nothing changes before these tasks
     used = dict.fromkeys(task.module for task in prepared.playbook.tasks)
     return [it for it in map(prepared.discovery.get, used) if it and not it.problem]

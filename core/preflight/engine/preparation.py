@@ -518,7 +518,20 @@ def _load_playbook(
     except ConfigError as exc:
         return None, list(exc.problems)
     _explain_shadowed_builtins(problems, plugins)
+    if is_command_line(folder):
+        playbook = _with_sources_from(Path.cwd(), playbook, plugins)
     return playbook, [*problems, *invalid_params(playbook, plugins)]
+
+
+def _with_sources_from(folder: Path, playbook: Playbook, plugins: Collection[str]) -> Playbook:
+    """Make the built-in modules look only in ``folder``. A plugin is started there instead."""
+    tasks = [
+        msgspec.structs.replace(task, typed_in=str(folder))
+        if is_builtin(task.module, plugins)
+        else task
+        for task in playbook.tasks
+    ]
+    return msgspec.structs.replace(playbook, tasks=tasks)
 
 
 def _plugins_to_fetch(playbook: Playbook, discovery: Discovery) -> list[str]:

@@ -25,6 +25,7 @@ EXEMPT_IN_TASK = frozenset(
         "known",  # the declarations of an action's inputs, whose effect is in the params
         "role",  # like all variables, a role's are bound where a task reads them
         "hosts_file",  # it only decides which file a source is, and that file is bound
+        "typed_in",  # likewise, and only a one-off command has it
         "keeps_tags",  # its effect is in the params
         "check_ahead",  # it only saves round trips
     }

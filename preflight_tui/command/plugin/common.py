@@ -5,7 +5,6 @@ from __future__ import annotations
 from argparse import Namespace
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import cast
 
 import msgspec
 
@@ -19,6 +18,7 @@ from preflight.plugins.launch import environment_of, with_dependencies
 from preflight.plugins.pins import command_of
 from preflight.project.inventory.loader import find_project
 from preflight.project.root import project_folder
+from preflight_tui.command.shared.data_arguments import errors_about, expect_object, is_json
 from preflight_tui.command.shared.running.preparation import plugin_search
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_error, print_json
@@ -52,24 +52,17 @@ def search_for(argument: str, args: Namespace) -> tuple[str, PluginSearch]:
 
 def load_argument(flag: str, argument: str) -> object:
     """Parse inline JSON, or read a JSON or YAML file whose path may start with ``@``."""
-    try:
-        if argument.lstrip()[:1] in ("{", "["):
+    with errors_about(flag):
+        if is_json(argument):
             return msgspec.json.decode(argument)
         return read_source(Path(argument.removeprefix("@"))).data
-    except msgspec.DecodeError as exc:
-        raise ConfigError(f"{flag}: invalid JSON: {exc}") from exc
-    except ConfigError as exc:
-        raise ConfigError(f"{flag}: {exc}") from exc
 
 
 def load_object(flag: str, argument: str | None) -> Mapping[str, object] | None:
     """Like :func:`load_argument`, for an optional flag that takes an object."""
     if argument is None:
         return None
-    value = load_argument(flag, argument)
-    if not isinstance(value, dict):
-        raise ConfigError(f'{flag}: expected an object, such as \'{{"path": "/etc/motd"}}\'')
-    return cast("Mapping[str, object]", value)
+    return expect_object(flag, load_argument(flag, argument))
 
 
 def discover_and_inspect(

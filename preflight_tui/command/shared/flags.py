@@ -47,7 +47,7 @@ def add_playbook_flags(parser: ArgumentParser, *, nargs: str | None = None) -> N
     )
     add_target_flag(parser, "only these targets and groups, comma-separated; repeatable")
     add_variable_flags(parser)
-    add = partial(parser.add_argument, type=_comma_list, action="extend", default=[])
+    add = partial(parser.add_argument, type=comma_list, action="extend", default=[])
     add(
         "--tags",
         action=_AddTags,
@@ -412,6 +412,19 @@ def become_user_error(args: Namespace) -> str:
     return ""
 
 
+def add_module_flags(parser: ArgumentParser) -> None:
+    """Add the flags that describe one task of a module or plugin."""
+    add = parser.add_argument
+    add("--params", metavar="FILE|JSON", help="the task's params, as in a playbook")
+    add("--config", metavar="FILE|JSON", help="the plugin's config, as in a playbook")
+    add(
+        "--apply",
+        action="store_true",
+        help="make the changes that the module's check finds",
+        lifts_safeguard=True,
+    )
+
+
 def add_plugin_flags(parser: ArgumentParser) -> None:
     """Add the flags for the plugin search path."""
     parser.add_argument(
@@ -495,7 +508,7 @@ def add_console_flags(parser: ArgumentParser) -> None:
     )
 
 
-def _comma_list(text: str) -> list[str]:
+def comma_list(text: str) -> list[str]:
     return [name.strip() for name in text.split(",") if name.strip()]
 
 
@@ -515,7 +528,7 @@ class _AddTags(Action):
 
 
 def _warning_names(text: str) -> list[str]:
-    names = _comma_list(text)
+    names = comma_list(text)
     for name in names:
         if error := unknown_warning(name):
             raise ArgumentTypeError(error)

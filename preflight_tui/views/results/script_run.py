@@ -43,7 +43,7 @@ class OneTask:
     def rewrite(self, event: Event) -> list[Event]:
         """Return the events to show in place of ``event``."""
         match event:
-            case TargetStarted() if len(event.tasks) == 2:
+            case TargetStarted() if len(event.tasks) == 2 and event.tasks[0].module != "assert":
                 self._plans[event.target] = event
                 return [self._plan(event, is_windows=False)]  # until the target says otherwise
             case TargetReady() if event.target in self._plans and event.info.family == "windows":
@@ -75,6 +75,7 @@ class OneTask:
 
     def _plan(self, started: TargetStarted, *, is_windows: bool) -> TargetStarted:
         posix, windows = started.tasks
+        is_windows &= posix.name == windows.name  # otherwise the second task shows a plugin's data
         used, unused = (windows, posix) if is_windows else (posix, windows)
         self._unused[started.target] = unused.key
         return replace(started, tasks=[used])

@@ -156,8 +156,11 @@ def _is_command(started: RunStarted) -> bool:
 
 
 def _describe_command(task: _Task) -> ChangedTask:
-    """The task's name is the command line. In old records, its key is made from that too."""
-    return describe_command(program_of(task.name), task.outcome or "interrupted")
+    """The task's name is the command line or a module. In old records, its key is made from it."""
+    described = describe_command(program_of(task.name), task.outcome or "interrupted")
+    if task.module not in COMMAND_MODULES and (paths := _summarize(task.changes)):
+        return described._replace(summary=f"{described.summary}; {paths}")
+    return described
 
 
 def _outermost(key: str, actions: Sequence[PlannedAction]) -> PlannedAction | None:

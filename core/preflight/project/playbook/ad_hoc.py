@@ -9,11 +9,12 @@ from collections.abc import Callable, Sequence, Set
 from typing import cast
 
 from preflight.events.masking import truncate
-from preflight.parsing.nested import texts_in
+from preflight.events.masking.names import is_sensitive_name
+from preflight.parsing.nested import as_dict, as_list, texts_in
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMAND_ID
 from preflight.system.patterns import lazy_pattern
-from preflight.templating.tags import as_literal, from_literal
+from preflight.templating.tags import as_literal, from_literal, is_template
 
 PASSWORD_VARIABLE = "become_password"
 """The variable, of a host or from ``--secret-var``, with the password for sudo."""
@@ -22,6 +23,9 @@ BECOME = {"enabled": True, "password": f"{{{{ vars.{PASSWORD_VARIABLE} | default
 
 NOT_KEPT = b"# This command contained a secret, and was not kept.\n"
 """What replaces the playbook of such a command, once its run has loaded it."""
+
+PLUGIN_RUN = "plugin run"
+"""How the name of that command's playbook begins."""
 
 NO_INPUT_ON_WINDOWS = "--stdin is not for Windows: send the data with a file task"
 
@@ -36,6 +40,11 @@ _SINGLE_QUOTE = lazy_pattern("['\u2018-\u201b]")  # PowerShell also accepts typo
 def become_as(user: str) -> dict[str, object]:
     """Return a task's ``become`` for ``--become-user``."""
     return {**BECOME, "user": as_literal(user)}
+
+
+def become_unless_windows() -> dict[str, object]:
+    """Return a task's ``become`` for ``--become``, which has no effect on Windows."""
+    return {**BECOME, "enabled": f"{{{{ not ({_IS_WINDOWS}) }}}}"}
 
 
 def user_guard() -> dict[str, object]:
@@ -56,30 +65,35 @@ def ad_hoc_playbook(
     become: bool = False,
     user: str = "",
     has_input: bool = False,
+    renders: bool = False,
 ) -> str:
     """Return a playbook that runs ``command`` in each target's shell.
 
     One string is a script; several are a program and its literal arguments. ``is_windows`` holds
     the value for each target, with ``None`` where it is unknown. ``become`` means root, so it
     does not apply to Windows, where a remote administrator is elevated already. ``user`` is
-    another account to become, which fails there, as does a command that ``has_input``.
+    another account to become, which fails there, as does a command that ``has_input``. If it
+    ``renders``, the command is a template, in which each of several words stays one argument.
     """
     import yaml  # deferred: the console rarely needs it
 
     sh = sh_script(command)
-    powershell = command[0] if len(command) == 1 else _powershell_call(command)
     name = _name(sh)
-    posix: dict[str, object] = {
-        "name": name,
-        "id": SH_COMMAND_ID,
-        "shell": {"cmd": "sh", "args": ["-c", as_literal(sh)]},
-    }
+    shell: dict[str, object]
+    if renders:
+        # Some guards of `shell` read only a script, which would stop at the first failure.
+        shell = {"script": f"set +e; {_sh_template(command)}"}
+        powershell = _powershell_template(command)
+    else:
+        shell = {"cmd": "sh", "args": ["-c", as_literal(sh)]}
+        powershell = as_literal(_powershell_script(command))
+    posix: dict[str, object] = {"name": name, "id": SH_COMMAND_ID, "shell": shell}
     if become:
         posix["become"] = BECOME
     windows: dict[str, object] = {
         "name": name,
         "id": POWERSHELL_COMMAND_ID,
-        "powershell": {"script": as_literal(powershell)},
+        "powershell": {"script": powershell},
     }
     if user:
         posix["become"] = become_as(user)
@@ -100,7 +114,7 @@ def sh_script(command: Sequence[str]) -> str:
 
 
 def script_of(playbook: bytes) -> str:
-    """Return the script in a one-off command's playbook, or "" if it has none."""
+    """Return the script in a one-off command's playbook, or "" if it has no literal one."""
     import yaml  # deferred: the console rarely needs it
 
     try:
@@ -108,14 +122,27 @@ def script_of(playbook: bytes) -> str:
         script = task["shell"]["args"][1] if "shell" in task else task["powershell"]["script"]
     except (yaml.YAMLError, LookupError, TypeError):
         return ""
-    return from_literal(str(script))
+    literal = from_literal(str(script))
+    return literal if as_literal(literal) == script else ""
 
 
 def has_secret(playbook: Playbook, mask: Callable[[str], str]) -> bool:
     """Return whether what the user typed for a one-off command has anything to mask."""
     values = [playbook.plugins, *(task.params for task in playbook.tasks)]
     typed = [*map(from_literal, texts_in(values)), str(values)]  # the last one has the numbers
-    return any(mask(text) != text for text in typed)
+    return any(mask(text) != text for text in typed) or _has_password(values)
+
+
+def _has_password(value: object, name: str = "") -> bool:
+    """Return whether a key such as ``password`` has a value of its own, and no reference."""
+    if isinstance(value, dict):
+        return any(_has_password(each, str(key)) for key, each in as_dict(value).items())
+    if isinstance(value, list):
+        return any(_has_password(each, name) for each in as_list(value))
+    if value is None or isinstance(value, bool) or not is_sensitive_name(name):
+        return False
+    text = str(value)
+    return bool(text) and not (text.startswith("secret:") or is_template(text))
 
 
 def _name(command: str) -> str:
@@ -125,9 +152,28 @@ def _name(command: str) -> str:
     return truncate(text, min(limit, _MAX_NAME_CHARS))
 
 
-def _powershell_call(command: Sequence[str]) -> str:
+def _powershell_script(command: Sequence[str]) -> str:
+    return command[0] if len(command) == 1 else "& " + " ".join(map(_powershell_word, command))
+
+
+def _powershell_word(word: str) -> str:
     """Quote only where needed, since a cmdlet does not recognize a quoted parameter name."""
-    return "& " + " ".join(
-        word if _BARE_WORD.fullmatch(word) else "'" + _SINGLE_QUOTE.sub(r"\g<0>\g<0>", word) + "'"
-        for word in command
-    )
+    if _BARE_WORD.fullmatch(word):
+        return word
+    return "'" + _SINGLE_QUOTE.sub(r"\g<0>\g<0>", word) + "'"
+
+
+def _sh_template(command: Sequence[str]) -> str:
+    return command[0] if len(command) == 1 else _quoted_words(command, "sh", shlex.quote)
+
+
+def _powershell_template(command: Sequence[str]) -> str:
+    if len(command) == 1:
+        return command[0]
+    return "& " + _quoted_words(command, "powershell", _powershell_word)
+
+
+def _quoted_words(words: Sequence[str], shell: str, quote: Callable[[str], str]) -> str:
+    """Return a template that quotes each word after rendering it."""
+    start, end = f"{{% filter quote('{shell}') %}}", "{% endfilter %}"
+    return " ".join(start + word + end if is_template(word) else quote(word) for word in words)

@@ -221,6 +221,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     keeps_tags: Literal[True] | msgspec.UnsetType = msgspec.UNSET  # see literal_tags.py
     config_files: list[str] | msgspec.UnsetType = msgspec.UNSET  # unset keeps it out of a bundle
     hosts_file: str | msgspec.UnsetType = msgspec.UNSET
+    typed_in: str | msgspec.UnsetType = msgspec.UNSET  # a one-off command's only source folder
     action: Action | None = None
     file: Path = Path()
     line: int = 0
@@ -297,6 +298,8 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         playbook that uses a role has them too. For other actions they come last, so that every
         name leads to the same file as in 0.6.0, which searched neither them nor ``roles``.
         """
+        if self.typed_in:
+            return TaskFolders([Path(self.typed_in)])
         files = tuple(step.file for step in (self, *self.actions))
         in_roles = tuple(action.in_roles is True for action in self.actions)
         renders = "content_template" in self.params and "src" not in self.params

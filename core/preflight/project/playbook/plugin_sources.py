@@ -46,7 +46,7 @@ def may_be_path(text: str) -> bool:
 
 
 def is_command_line(playbook_folder: Path) -> bool:
-    """Return whether a playbook comes from ``plugin run``, whose paths start where it is typed."""
+    """Return whether a playbook comes from a command, whose paths start where it is typed."""
     return playbook_folder.parts[-2:] == (".preflight", "commands")
 
 

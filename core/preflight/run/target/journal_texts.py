@@ -19,7 +19,8 @@ def opening_entry(
     """Add the program of a one-off command, whose task is named after the whole command line."""
     if entry.playbook or not tasks:
         return replace(entry, playbook=mask(entry.playbook))
-    task = tasks[0]
+    # An assertion may come first, to refuse --become-user on Windows.
+    task = next((task for task in tasks if task.module != "assert"), tasks[0])
     is_command = task.id in (SH_COMMAND_ID, POWERSHELL_COMMAND_ID)
     return replace(entry, program=program_of(mask(task.name)) if is_command else task.module)
 

@@ -189,6 +189,11 @@ def _repeat_command(run: _Run) -> Step | None:
     return Step("To repeat it where it did not succeed", typed(["retry", run.end.run_id]))
 
 
+def _repeat_with_apply(_: _Run) -> Step:
+    """The command is not spelled out, since its params may have a password."""
+    return Step("To make the changes, repeat the command with", "--apply")
+
+
 def _health(run: _Run) -> Step | None:
     return run.again("health")
 
@@ -293,6 +298,7 @@ _Rule: TypeAlias = tuple[Callable[[_Run], bool], Callable[[_Run], Step | None]]
 _AFTER_A_SCRIPT: Sequence[_Rule] = (
     (lambda run: MASK in run.results.run.playbook, _nothing),  # one with a secret is not kept
     (lambda run: run.results.is_command and run.end.exit_code != 0, _repeat_command),
+    (lambda run: run.results.is_check and run.has_changes, _repeat_with_apply),
 )
 _AFTER_HEALTH: Sequence[_Rule] = ((lambda run: run.end.exit_code != 0, _health),)
 _AFTER_A_CHECK: Sequence[_Rule] = (

@@ -5,8 +5,8 @@ import pytest
 from preflight.engine.lifecycle import Engine
 from preflight.errors import ConfigError
 from preflight.records.run_folders import create_run_folder
-from preflight_tui.command.exec import save_playbook
 from preflight_tui.command.parser import parse
+from preflight_tui.command.shared.running.one_off import saved_playbook
 from preflight_tui.command.shared.running.preparation import playbook_request, prepare_request
 
 
@@ -25,8 +25,8 @@ def test_commands_that_draw_the_same_id_both_start(tmp_path, monkeypatch, prefix
 
 def test_commands_of_one_second_keep_their_own_playbooks(tmp_path, monkeypatch):
     monkeypatch.setattr("secrets.token_hex", lambda _: "0000")  # as once in 65,536 run ids
-    first, second = save_playbook(tmp_path, "first"), save_playbook(tmp_path, "second")
-    assert (first.read_text(), second.read_text()) == ("first", "second")
+    with saved_playbook(tmp_path, "first") as first, saved_playbook(tmp_path, "second") as second:
+        assert (first.read_text(), second.read_text()) == ("first", "second")
 
 
 def test_file_in_place_of_the_runs_folder_is_not_a_taken_id(tmp_path):

@@ -1,0 +1,198 @@
+"""``exec --template`` and ``exec --module``."""
+
+import json
+
+import pytest
+
+from preflight.project.playbook.ad_hoc import ad_hoc_playbook, script_of
+from preflight.records.run_folders import commands_folder
+from tests.support.command import preflight
+from tests.support.probe_plugin import events, write
+
+PIN = "Wren-4417-k"
+SCHEMA = 'params_schema = {"properties": {"pin": {"writeOnly": True}, "n": {"type": "integer"}}}'
+ROOMS = {"a": "Main Hall", "b": "it's $(echo x); \"{ *"}
+
+
+@pytest.fixture
+def project(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    folder = tmp_path / "project"
+    folder.mkdir()
+    hosts = [{"name": name, "transport": "local", "vars": {"room": ROOMS[name]}} for name in ROOMS]
+    (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    return folder
+
+
+def module(folder, name, params, *flags, targets="a"):
+    text = params if isinstance(params, str) else json.dumps(params)
+    return preflight(folder, "exec", "-t", targets, "--module", name, "--params", text, *flags)
+
+
+def files_with(project, text):
+    """Search the project, the cache, and the home folder with the machines' journals."""
+    files = (path for path in project.parent.rglob("*") if path.is_file())
+    return [path for path in files if text.encode() in path.read_bytes()]
+
+
+def test_each_rendered_word_stays_one_argument(project):
+    words = ["printf", r"<%s>\n", "{{ room }}", "{{ n }} of 'them'", "{{ '' }}", "$HOME"]
+    flags = ["-t", "all", "--template", "-e", "n=3", "--output", "json"]
+    outcome = preflight(project, "exec", *flags, "--", *words)
+    assert outcome.code == 0, outcome.err
+    printed = events(outcome, "task_output")
+    for name, room in ROOMS.items():
+        lines = [
+            line["text"] for event in printed if event["target"] == name for line in event["lines"]
+        ]
+        assert lines == [f"<{room}>", "<3 of 'them'>", "<>", "<$HOME>"]
+
+
+def test_a_template_does_not_let_the_shell_cut_a_secret(project):
+    flags = ["-t", "a", "--template", "--secret-var", f"pin=open {PIN}", "--"]
+    cut = preflight(project, "exec", *flags, "touch {{ pin }}")
+    assert (cut.code, "[unquoted_secret]" in cut.out) == (1, True)
+    whole = preflight(project, "exec", *flags, "echo", "{{ pin }}")
+    assert whole.code == 0
+    assert PIN not in cut.out + whole.out
+    assert not (project / "open").exists()
+    assert files_with(project, PIN) == []
+
+
+@pytest.mark.parametrize("is_windows", [True, False])
+def test_the_console_does_not_offer_a_template_as_a_literal_command(is_windows):
+    script = "rm -r /srv/{{ room }}"
+    assert script_of(ad_hoc_playbook([script], {is_windows}).encode()) == script
+    assert script_of(ad_hoc_playbook([script], {is_windows}, renders=True).encode()) == ""
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        ([], "put the command after --"),
+        (["--"], "the command is empty"),
+        (["-e", "a=1", "--", "true"], "-e needs --template"),
+        (["--apply", "--", "true"], "--apply needs --module"),
+        (["--params", "{}", "--", "true"], "--params needs --module"),
+        (["--plugin-dir", ".", "--", "true"], "--plugin-dir needs --module"),
+        (["--module", ""], "--module is empty"),
+        (["--module", "shell", "--", "true"], "--module takes no command"),
+        (["--module", "file", "--stdin"], "--stdin is not for --module"),
+        (["--module", "file", "--template"], "--template is not for --module"),
+        (["--module", "file", "--config", "{}"], "--config is for plugins"),
+        (["--module", "file", "--params", ""], "--params: "),
+        (["--module", "file", "--params", "[]"], "--params: expected an object"),
+        (["--module", "file", "--apply", "--check"], "without --apply, it only checks"),
+        (["--module", "file", "--app"], "write it in full"),
+    ],
+)
+def test_a_flag_without_effect_is_refused(project, words, message):
+    outcome = preflight(project, "exec", "-t", "a", *words)
+    assert (outcome.code, message in outcome.err) == (2, True), outcome.err
+    assert not (project / ".preflight").exists()
+
+
+def test_a_module_changes_nothing_without_apply_and_neither_does_its_retry(project):
+    params = {"content": "{{ room }}", "dest": f"{project}/{{{{ target.name }}}}/room"}
+    (project / "b").touch()
+    checked = module(project, "file", params, "--run-id", "look", targets="all")
+    assert (checked.code, "repeat the command with: --apply" in checked.out) == (1, True)
+    (project / "b").unlink()
+    assert preflight(project, "retry", "look").code == 0
+    assert not (project / "a").exists()
+    assert not (project / "b").exists()
+    assert "no changes yet" in "".join(preflight(project, "changes")[1:])
+
+    applied = module(project, "file", params, "--apply", targets="all")
+    assert (applied.code, "--apply" in applied.out) == (0, False)
+    assert {name: (project / name / "room").read_text() for name in ROOMS} == ROOMS
+    assert f"ran file; added {project}/a/room" in preflight(project, "changes", "a").out
+
+
+def test_src_starts_only_at_the_folder_in_which_the_command_was_typed(project):
+    typed_in = project / "staging"
+    typed_in.mkdir()
+    (project / "motd").write_text("wrong")
+    params = {"src": "motd", "dest": f"{project}/etc/motd"}
+    missing = module(typed_in, "file", params, "--apply")
+    assert (missing.code, f"looked for {typed_in}/motd" in missing.err) == (2, True)
+
+    (typed_in / "motd").write_text("right")
+    (project / "etc").touch()
+    assert module(typed_in, "file", params, "--apply", "--run-id", "first").code == 1
+    (project / "etc").unlink()
+    assert preflight(project, "retry", "first").code == 0
+    assert (project / "etc/motd").read_text() == "right"
+
+
+@pytest.mark.parametrize("params", ['{"content": 1.10, "dest": "%s"}', "content: 1.10\ndest: %s"])
+def test_params_keep_their_spelling(project, params):
+    params %= project / "version"
+    if not params.startswith("{"):
+        (project / "params.yml").write_text(f"---\n{params}\nmode: 0640\n")
+    outcome = module(project, "file", params if "{" in params else "params.yml", "--apply")
+    assert outcome.code == 0, outcome.err
+    assert (project / "version").read_text() == "1.10"
+    assert "{" in params or (project / "version").stat().st_mode & 0o777 == 0o640
+
+
+def test_json_strings_stay_as_they_are(project):
+    content = "0o17 \t\U0001f3ac\x85\u2028 # no\n  1e3: 'x'\n" * 9
+    assert (
+        module(project, "file", {"content": content, "dest": f"{project}/o"}, "--apply").code == 0
+    )
+    assert (project / "o").read_text() == content
+
+
+@pytest.mark.parametrize(
+    ("name", "params", "message"),
+    [
+        ("user", {"nam": "a", "password": PIN}, "unknown key 'nam'; did you mean 'name'?"),
+        ("probe", {"n": "many", "pin": PIN}, "/n: "),
+    ],
+)
+def test_bad_params_fail_as_in_a_playbook_before_any_contact(project, name, params, message):
+    write(project, declarations=SCHEMA)
+    outcome = module(project, name, params, "--apply")
+    assert outcome.code == 2
+    assert not (project / ".preflight/targets/last-seen.json").exists()
+    assert files_with(project, PIN) == []
+    write(project, {"module": name, "params": params}, declarations=SCHEMA)
+    for text in (outcome.err, preflight(project, "apply", "site.yml", "-t", "a").err):
+        assert text[text.index(message) :].splitlines()[0] in outcome.err
+
+
+@pytest.mark.parametrize(
+    ("name", "params", "flags"),
+    [
+        ("user", {"name": "nobody-here", "password": PIN}, []),
+        ("probe", {"pin": PIN, "apply": "ApplyResult(args['pin'])"}, ["--apply"]),
+        ("probe", {"pin": "{{ code }}"}, ["--apply", "-e", f"code={PIN}"]),
+    ],
+)
+def test_a_typed_password_is_stored_nowhere(project, name, params, flags):
+    write(project, declarations=SCHEMA)
+    outcome = module(project, name, params, *flags, targets="all")
+    assert outcome.code == 0, outcome.out + outcome.err
+    assert PIN not in outcome.out + outcome.err + preflight(project, "changes").out
+    assert files_with(project, PIN) == []
+
+
+def test_a_reference_to_a_password_can_be_retried(project):
+    params = {"name": "nobody-here", "password": "{{ pin }}"}
+    assert module(project, "user", params, "--secret-var", f"pin={PIN}").code == 0
+    (playbook,) = commands_folder(project).glob("*.yml")
+    assert "{{ pin }}" in playbook.read_text()
+
+
+def test_a_plugin_gets_its_config_and_learns_of_its_interrupted_apply(project):
+    write(project, declarations="def configure(self, ctx, config): self.config = config")
+    params = {"apply": "ApplyResult(str(self.config), error='no' * (not ctx.interrupted))"}
+    flags = ["--config", '{"zone": 7}', "--apply", "-v"]
+    assert module(project, "probe", params, *flags, targets="all").code == 1
+    repeated = module(project, "probe", params, *flags, targets="all")
+    assert (repeated.code, "{'zone': 7}" in repeated.out) == (0, True), repeated.out
+
+
+def test_stat_prints_its_answer(project):
+    assert '"isdir": true' in module(project, "stat", {"path": str(project)}).out

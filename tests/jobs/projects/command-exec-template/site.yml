@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: Folder for the films
+    directory: {path: /srv/films}
