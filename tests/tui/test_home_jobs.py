@@ -17,6 +17,7 @@ from preflight_tui.console.feed.history import earlier_commands
 from preflight_tui.console.home.log_viewer import LiveLogViewer, LogViewer
 from preflight_tui.demo import fleet
 from preflight_tui.demo.launcher import Player
+from tests.support.command import preflight
 from tests.support.secret_project import encrypt, make_key
 from tests.tui.harness import open_app
 from tests.tui.terminal import PYTHON
@@ -83,6 +84,17 @@ async def test_an_app_stops_on_the_marked_targets_and_the_details_remember_it(mo
         await ui.sees("Could not restart player", "lobby-1: player is stopped")
         await ui.press("escape")
         await ui.sees("exec   failed  restart player")
+
+
+async def test_the_details_show_the_last_known_custom_facts_without_running_them(tmp_path):
+    config = Path("preflight.yml")
+    config.write_text(f"{config.read_text()}\nfacts:\n  player: echo build-14 | tee -a calls\n")
+    assert (await asyncio.to_thread(preflight, tmp_path, "facts")).code == 0
+    config.write_text(f"{config.read_text()}  screen: echo 4k | tee -a calls\n")
+    async with open_app(ConsoleApp(), (100, 45)) as ui:
+        await ui.press("enter")
+        await ui.sees("Custom facts", "own.player", "build-14", "own.screen", "not gathered yet")
+    assert Path("calls").read_text() == "build-14\n"
 
 
 async def test_the_prompt_for_variables_lists_them_without_secrets(monkeypatch):

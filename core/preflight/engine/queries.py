@@ -13,10 +13,12 @@ import msgspec
 
 from preflight import debug_log
 from preflight.errors import ConfigError, PreflightError, TargetOfflineError, TargetUnreachable
-from preflight.events.masking import Secrets
+from preflight.events.masking import MASK, Secrets, credentials, truncate
+from preflight.events.masking.names import is_sensitive_name
 from preflight.interfaces.target import Target
 from preflight.modules import BUILTINS, RESERVED
 from preflight.notes.changes import last_change
+from preflight.parsing.nested import as_dict
 from preflight.plan.secrets import host_secrets
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import (
@@ -50,7 +52,9 @@ from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.open_files import connections_that_fit
 from preflight.targets import make_target
 from preflight.templating.ansible_names import ALL_FACTS
-from preflight.warnings import NamedWarning
+from preflight.warnings import NamedWarning, Warn
+
+_MAX_STORED_FACT_CHARS = 200  # every run reads and writes the cache
 
 _sudo_asker = ContextVar[SudoAsker | None]("sudo_asker", default=None)
 
@@ -172,12 +176,15 @@ async def gather_facts(
     within_s: float | None = None,
     project: Path | None = None,
     ansible_facts: Mapping[str, Collection[str]] = {},
+    secrets: Sequence[str] = (),
+    warn: Callable[[NamedWarning], None] = lambda _warning: None,
 ) -> list[tuple[Host, dict[str, object] | PreflightError]]:
     """Return each host with its facts, or with the error that prevented gathering them.
 
     ``within_s`` is one deadline for all hosts. The results update the last-seen cache of
     ``project``, if there is one. ``ansible_facts`` names, for each host, those of Ansible's facts
-    to return as well, under the key ``ansible_facts``.
+    to return as well, under the key ``ansible_facts``. The cache gets no ``secrets``. ``warn`` is
+    told of each custom fact that has failed.
     """
     last_seen = LastSeenRecorder(project)
     semaphore = asyncio.Semaphore(connections_that_fit(max(1, concurrency)))
@@ -187,8 +194,15 @@ async def gather_facts(
         limit = asyncio.timeout_at(deadline)
         try:
             async with limit, semaphore, connect(host, last_seen, limit) as target:
-                facts = await collect_facts(target, custom_facts, lambda _name, _message: None)
+                failures: dict[str, str] = {}
+                facts = await collect_facts(target, custom_facts, failures.__setitem__)
                 last_seen.record_facts(host.name, facts)
+                if custom_facts:
+                    mask = Secrets([*secrets, *host_secrets(host)]).mask
+                    last_seen.record_own_facts(host.name, _storable(facts["own"], mask))
+                    for message in failures.values():
+                        text = f"{host.name}: {mask(message)}"
+                        warn(Warn.CUSTOM_FACT_FAILED.saying(text, is_advisory=True))
                 if wanted := ansible_facts.get(host.name):
                     return {**facts, ALL_FACTS: await collect_ansible_facts(target, wanted)}
                 return facts
@@ -205,6 +219,20 @@ async def gather_facts(
     finally:
         last_seen.save()
     return [(host, task.result()) for host, task in zip(hosts, tasks, strict=True)]
+
+
+def _storable(own_facts: object, mask: Callable[[str], str]) -> dict[str, str | None]:
+    """Shorten the custom facts, and hide what is or looks like a secret."""
+    stored: dict[str, str | None] = {}
+    for name, value in as_dict(own_facts).items():
+        if not isinstance(value, str):
+            stored[name] = None
+        elif is_sensitive_name(name):
+            stored[name] = MASK
+        else:
+            text = credentials.without_credentials(mask(value))
+            stored[name] = truncate(text, _MAX_STORED_FACT_CHARS)
+    return stored
 
 
 def describe_route(host: Host) -> list[str]:
@@ -224,18 +252,24 @@ def describe_route(host: Host) -> list[str]:
     return [*proxy, *(f"{hop.username}@{hop}" for hop in route)]
 
 
+def open_vault(project: Project, ask: Ask) -> Vault:
+    """Return the project's secrets. Only the first call gets the key from the environment."""
+    return Vault(project.secrets, project.folder, ask=ask, identity=pop_identity_variable())
+
+
 def resolve_hosts(
     project: Project,
     selectors: Sequence[str],
     ask: Ask = no_prompt,
     warn: Callable[[NamedWarning], None] = lambda _warning: None,
+    vault: Vault | None = None,
 ) -> list[Host]:
     """Return the selected hosts that are in service, with their login secrets decrypted.
 
     ``ask`` prompts for the identity's passphrase. Raises :class:`ConfigError`, or
     :class:`PreflightError` for a secret.
     """
-    vault = Vault(project.secrets, project.folder, ask=ask, identity=pop_identity_variable())
+    vault = vault or open_vault(project, ask)
     selected = select_in_service(project, selectors, warn)
     return [resolve_credentials(host, vault.find) for host in selected]
 

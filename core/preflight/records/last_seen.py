@@ -1,7 +1,8 @@
 """The last contact with each target of a project, cached in one file.
 
 Runs, ``facts`` and ``screenshot`` record its time and error, the system, and the MAC address.
-``facts`` adds the facts, except for ``env`` and ``own``, which may contain secrets.
+``facts`` adds the facts, except for ``env``. It masks the custom facts, which have their own time,
+since the home screen refreshes only the others.
 
 The cache outlives the run records. Failing to read or write it never fails a command.
 
@@ -82,6 +83,8 @@ class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     unjudged: dict[str, Unjudged] = {}
     facts_at: str = ""
     raw_facts: msgspec.Raw = msgspec.field(default=_NO_FACTS, name="facts")
+    own_facts_at: str = ""
+    own_facts: dict[str, str | None] = {}
 
     @property
     def facts(self) -> dict[str, object]:
@@ -223,6 +226,10 @@ class LastSeenRecorder:
         """Record a target's facts, except for its environment and the custom facts."""
         stored = {name: value for name, value in facts.items() if name not in _UNSTORED_FACTS}
         self._update(target, facts_at=timestamp(), raw_facts=msgspec.Raw(to_json(stored)))
+
+    def record_own_facts(self, target: str, masked: Mapping[str, str | None]) -> None:
+        """Record a target's custom facts, in which the caller has masked the secrets."""
+        self._update(target, own_facts_at=timestamp(), own_facts=dict(masked))
 
     def save(self) -> None:
         """Merge the new contacts into the file, keeping those of concurrent commands."""

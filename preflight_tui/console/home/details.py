@@ -51,7 +51,8 @@ class DetailsDialog(JobsDialog):
     def __init__(self, title: str, home: Session, status: TargetStatus) -> None:
         target = status.host.name
         variables, now = explain(layers_of(home.overview.project, status.host)), home.now()
-        lines = with_remedies(detail_lines(status, variables, now), home, status)
+        details = detail_lines(status, variables, home.overview.project.facts, now)
+        lines = with_remedies(details, home, status)
         if commands := recent_commands(target, home.overview.runs, now):
             lines += [[], [("Commands", "title")], *(run.line for run in commands)]
         menu = {name: job for name, _, job in JOBS} | {"home.actions": open_menu}

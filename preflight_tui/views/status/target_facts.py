@@ -7,7 +7,7 @@ whatever ``cause_lines`` has already said. ``fleet.py`` defines the terms.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from preflight.errors import Reason
@@ -154,13 +154,19 @@ def _result_line(status: TargetStatus, result: Result, now: float) -> Parts:
     ]
 
 
-def detail_lines(status: TargetStatus, variables: Sequence[Origin], now: float) -> list[Parts]:
-    """Return a target's summary, variables, facts and history, with passwords masked."""
+def detail_lines(
+    status: TargetStatus, variables: Sequence[Origin], own_facts: Collection[str], now: float
+) -> list[Parts]:
+    """Return a target's summary, variables, facts and history, with passwords masked.
+
+    ``own_facts`` names the custom facts that the project defines now.
+    """
     lines = [*cause_lines(status, now), *fact_lines(status, now), [], [("Variables", "title")]]
     for variable in variables:
         overridden = "".join(f", overrides {layer}" for layer, _ in variable.over)
         origin = (plain(f"  from {variable.layer}{overridden}"), "muted")
         lines += [[*line, origin] for line in _value_lines(variable.name, variable.value)]
+    lines += _own_fact_lines(status, own_facts, now) if own_facts else []
     facts_at = status.sighting.facts_at
     age = ago(facts_at, now) if facts_at else "not gathered yet"
     lines += [[], [("Facts", "title"), (f"  {age}", "muted")]]
@@ -171,6 +177,15 @@ def detail_lines(status: TargetStatus, variables: Sequence[Origin], now: float) 
         [*_result_line(status, result, now), (f"  {plain(result.run_id)}", "muted")]
         for result in status.history.results
     ]
+
+
+def _own_fact_lines(status: TargetStatus, names: Collection[str], now: float) -> list[Parts]:
+    known, at = status.sighting.own_facts, status.sighting.own_facts_at
+    age = f"{ago(at, now)}, by 'preflight facts'" if at else "run 'preflight facts' to gather them"
+    lines: list[Parts] = [[], [("Custom facts", "title"), (f"  {age}", "muted")]]
+    for name in names:
+        lines += _value_lines(f"own.{name}", known.get(name, "not gathered yet"))
+    return lines
 
 
 def _value_lines(name: str, value: object) -> Iterator[Parts]:

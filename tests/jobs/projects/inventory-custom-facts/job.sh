@@ -3,3 +3,4 @@
 echo 3840x2160 >/etc/screen-mode
 apply site.yml
 prints 'film-4k.mp4 off' cat /etc/film
+mentions 3840x2160 preflight facts --fact own.screen,os.name
