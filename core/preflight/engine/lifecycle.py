@@ -352,6 +352,8 @@ class Engine:
             await self._validate_plugins()
             self._mask_plugin_params()  # more schemas are known now
             self._update_stored_request()
+            if self._prepared.is_command:
+                self._discard_command_with_secret()
 
         await self._complete_configuration(to_ask)
         await self._note_asked_checks()

@@ -69,8 +69,7 @@ def node_of(value: object) -> yaml.Node:
         return yaml.MappingNode(f"{_YAML_TAG}map", [(node_of(k), node_of(v)) for k, v in entries])
     if isinstance(value, list):
         return yaml.SequenceNode(f"{_YAML_TAG}seq", [*map(node_of, cast("list[object]", value))])
-    represent = cast("Callable[[object], yaml.Node]", SafeRepresenter().represent_data)
-    return represent(value)
+    return SafeRepresenter().represent_data(value)  # pyright: ignore[reportUnknownMemberType]
 
 
 def _float_node(text: str) -> object:

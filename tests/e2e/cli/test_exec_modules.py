@@ -5,6 +5,7 @@ import json
 import pytest
 
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook, script_of
+from preflight.records.last_seen import read_last_seen
 from preflight.records.run_folders import commands_folder
 from tests.support.command import preflight
 from tests.support.probe_plugin import events, write
@@ -176,6 +177,28 @@ def test_a_typed_password_is_stored_nowhere(project, name, params, flags):
     assert outcome.code == 0, outcome.out + outcome.err
     assert PIN not in outcome.out + outcome.err + preflight(project, "changes").out
     assert files_with(project, PIN) == []
+
+
+def test_a_masked_param_is_erased_before_a_new_plugin_is_called(project):
+    write(project, declarations=f"{SCHEMA}; global glob; from glob import glob")
+    stored = "''.join(open(path).read() for path in glob('.preflight/commands/*.yml'))"
+    outcome = module(project, "probe", {"pin": PIN, "check": f"CheckResult(False, {stored})"}, "-v")
+    assert "This command contained a secret" in outcome.out, outcome.out
+
+
+def test_a_module_keeps_its_guards_and_leaves_the_last_change_file(project):
+    (project / "empty").mkdir()
+    write(project, {"file": {"content": "film", "dest": f"{project}/out/film"}})
+    assert preflight(project, "apply", "site.yml", "-t", "a", "--run-id", "site").code == 0
+    params = {"src": "empty", "dest": f"{project}/out", "delete": True}
+    refused = module(project, "sync", params, "--apply")
+    assert (refused.code, "folder_emptied" in refused.out) == (1, True)
+    assert (project / "out/film").exists()
+    before = read_last_seen(project)["a"].last_change
+    assert module(project, "directory", {"path": f"{project}/new"}, "--apply").code == 0
+    assert preflight(project, "facts", "a").code == 0
+    assert before is not None
+    assert read_last_seen(project)["a"].last_change == before
 
 
 def test_a_reference_to_a_password_can_be_retried(project):

@@ -135,14 +135,14 @@ def has_secret(playbook: Playbook, mask: Callable[[str], str]) -> bool:
 
 def _has_password(value: object, name: str = "") -> bool:
     """Return whether a key such as ``password`` has a value of its own, and no reference."""
-    if isinstance(value, dict):
-        return any(_has_password(each, str(key)) for key, each in as_dict(value).items())
-    if isinstance(value, list):
-        return any(_has_password(each, name) for each in as_list(value))
-    if value is None or isinstance(value, bool) or not is_sensitive_name(name):
+    if entries := as_dict(value):
+        return any(_has_password(each, str(key)) for key, each in entries.items())
+    if items := as_list(value):
+        return any(_has_password(each, name) for each in items)
+    if not value or value is True or not is_sensitive_name(name):
         return False
     text = str(value)
-    return bool(text) and not (text.startswith("secret:") or is_template(text))
+    return not (text.startswith("secret:") or is_template(text))
 
 
 def _name(command: str) -> str:
