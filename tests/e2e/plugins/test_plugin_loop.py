@@ -9,6 +9,7 @@ import sysconfig
 from pathlib import Path
 
 import pytest
+import yaml
 
 from preflight.plugins.launch import plugin_environment
 from preflight.plugins.verify.conversation import ConformanceError
@@ -76,7 +77,8 @@ def test_run_gives_sudo_the_password_of_the_secret_variable(note: Path, tmp_path
     options = "-e", "token=t", "--become", "--secret-var", "become_password=hunter2"
     assert preflight(tmp_path, *RUN, *options).code == 0
     (playbook,) = (tmp_path / ".preflight").rglob("*.yml")
-    assert "password: '{{ vars.become_password | default('''') }}'" in playbook.read_text()
+    become = yaml.safe_load(playbook.read_text())["tasks"][0]["become"]
+    assert become["password"] == "{{ vars.become_password | default('') }}"
 
 
 def test_unfetched_plugin_is_not_blamed_for_become(tmp_path: Path) -> None:
