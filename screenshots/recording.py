@@ -23,6 +23,7 @@ from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.interface import Options
 from screenshots.home_scenes import FixedHome
 from screenshots.raster import draw_screen
+from screenshots.shots import Shot, create_app
 from screenshots.wall import capture_wall
 from tests.tui.harness import open_app
 
@@ -104,8 +105,17 @@ async def record() -> list[tuple[Image.Image, float]]:
         await ui.press(*HOME_KEYS.split())
         await ui.sees("offline", "by admin", "▀")
         _save_svg(ui.app, HOME_PICTURE)
+    await record_answers()
     screens, durations = zip(*frames, strict=True)
     return list(zip(_draw(screens), durations, strict=True))
+
+
+async def record_answers() -> None:
+    """Save the summary of a command. It is a fixed scene, because the demo's fleet is too small."""
+    async with open_app(create_app(Shot("answers")), (80, 20)) as ui:
+        await ui.sees("Answers")
+        await ui.press("down")
+        _save_svg(ui.app, "answers.svg")
 
 
 def _save_svg(app: ConsoleApp, name: str) -> None:

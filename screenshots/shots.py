@@ -19,6 +19,7 @@ from preflight_tui.console.interface import Options
 from preflight_tui.demo.scenes import SCENES
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
+from screenshots.fleet_answers import fleet_answers
 from screenshots.home_scenes import HOME_SCENES, FixedHome
 from screenshots.large_grid import large_grid
 from screenshots.silent_fleet import silent_fleet
@@ -44,6 +45,7 @@ class Shot(NamedTuple):
     until: str = ""  # a real record stops before the result of this task
 
 
+_LARGE_SCENES = {"large-grid": large_grid, "silent-fleet": silent_fleet, "answers": fleet_answers}
 _OPEN_LOG = ("F", *"unhealthy", "enter", "m", "l", "enter")
 SHOTS: dict[str, Shot] = {
     "home": Shot("museum", (150, 40), ("down",) * 4),
@@ -125,6 +127,8 @@ SHOTS: dict[str, Shot] = {
     "review": Shot("review", MEDIUM, ("7", "down", "down", "space")),
     "review-small": Shot("review", SMALL, ("7", "down", "down", "space")),
     "stream": Shot("running", MEDIUM, ("8",)),
+    "answers": Shot("answers", SMALL, ("down",)),
+    "answers-marked": Shot("answers", MEDIUM, ("U", "down", "down")),
     "summary": Shot("failures", SMALL, ("6",)),
     "summary-wide": Shot("killed", MEDIUM, ("6",)),
     "summary-silent": Shot("silent-fleet", SMALL, ("6",)),
@@ -154,7 +158,7 @@ SHOTS.update(
 def _record(shot: Shot) -> tuple[str, list[bytes]]:
     """Return the run's ID and its lines: those of a real kiosk, or of a scene."""
     if not shot.scene.startswith("kiosk/"):
-        scene = (SCENES | {"large-grid": large_grid, "silent-fleet": silent_fleet})[shot.scene]()
+        scene = (SCENES | _LARGE_SCENES)[shot.scene]()
         return scene.run_id, scene.lines
 
     def is_before_the_end(line: bytes) -> bool:

@@ -49,6 +49,7 @@ from preflight_tui.console.feed.feeds import FileRecord, MemoryFeed
 from preflight_tui.console.feed.source import RunSource
 from preflight_tui.console.interface import Console, Options
 from preflight_tui.console.keys.user_keys import UserKeys
+from preflight_tui.console.screens.answers import AnswersScreen
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.capabilities import CapabilitiesScreen
 from preflight_tui.console.screens.dialogs import Dialog, TextDialog
@@ -162,6 +163,8 @@ class RunConsole(BaseApp, Console):
         """``paint`` redraws everything when the run is over, and makes a check's review due."""
         self._review_due = False
         """Stays set until the review can open, since a dialog may be taking input."""
+        self._answers_due = True
+        """Cleared at the run's end, and for a run to which the operator returns."""
 
     @property
     def cursor(self) -> tuple[int, int]:
@@ -198,7 +201,8 @@ class RunConsole(BaseApp, Console):
     def named_screen(self, name: str) -> ConsoleScreen:
         """Return a screen of the open run, which keeps its state until the run is replaced."""
         if name not in self._run_screens:
-            self._run_screens[name] = _SCREENS[name]()
+            has_answers = name == "summary" and self.store.answers is not None
+            self._run_screens[name] = AnswersScreen() if has_answers else _SCREENS[name]()
             self.install_screen(self._run_screens[name], name)  # pyright: ignore  # untyped
         return self._run_screens[name]
 
@@ -287,6 +291,7 @@ class RunConsole(BaseApp, Console):
         if self.quit_when_over and not self.active:
             self.finish()
         self._open_review()
+        self._open_answers()
         if self.screen_stack and rollout.ask_if_due(self):
             self._alert_operator()
 
@@ -320,6 +325,7 @@ class RunConsole(BaseApp, Console):
         if left := self._left_runs.pop(self._open_folder, None):
             position, self.marked, self.sorting = left
             self.selection.restore(position)
+            self._answers_due = False
         else:
             self.selection.select_target(self.options.target, self.options.task)
 
@@ -390,6 +396,18 @@ class RunConsole(BaseApp, Console):
             if self._was_started_at_home and self.trail.is_at_start:  # Escape skips the grid
                 self.trail = Trail(Place(self._open_folder, "review"))
             self.action_go("review")
+
+    def _open_answers(self) -> None:
+        """Show a finished command's answers, unless the operator has begun to do something else."""
+        if not (self._answers_due and self.over):
+            return
+        self._answers_due = False
+        view, selection = self.view, self.selection
+        if self.store.answers is None or view is None or view.TAB != "run" or not view.is_active:
+            return
+        if selection.follows_run and not (view.holds_cursor or selection.query or self.marked):
+            self.trail.replace(Place(self._open_folder, "summary"))  # Escape skips the grid
+            self._switch_view("summary")
 
     def _preload(self, name: str) -> None:
         """Build a screen ahead of time so that it opens quickly.

@@ -42,6 +42,10 @@ class Trail:
             if step != self.current:
                 self._places.append(step)
 
+    def replace(self, place: Place) -> None:
+        """Put a screen in the place of the displayed one."""
+        self._places[-1] = place
+
     def back(self) -> Place | None:
         """Return to the previous screen and return it, or return None at the start."""
         if self.is_at_start:

@@ -58,6 +58,7 @@ class Scene:
         self.lines: list[bytes] = []
         self.now_s = 0.0
         self.playbook = playbook
+        self.path = f"/srv/{playbook}"
         self.run_id = run_id
         self.tasks: list[PlannedTask] = []
         self._counts: dict[str, Counter[str]] = {}
@@ -94,14 +95,14 @@ class Scene:
             RunStarted(
                 mode=mode,
                 playbook=self.playbook,
-                path=f"/srv/{self.playbook}",
+                path=self.path,
                 targets=targets,
                 version="0.1.0",
                 concurrency=concurrency,
                 cancel_grace_ms=GRACE_MS,
                 plugin_places=search_path or [],
                 sources=[
-                    TaskSource(key=task.key, file=f"/srv/{self.playbook}", line=3 + 4 * number)
+                    TaskSource(key=task.key, file=self.path, line=3 + 4 * number)
                     for number, task in enumerate(self.tasks)
                 ],
             )

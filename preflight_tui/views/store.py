@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple, cast
+from typing import TYPE_CHECKING, NamedTuple, cast
 
 from preflight.events import (
     AnyEvent,
@@ -59,7 +59,7 @@ from preflight_tui.views.results.outcomes import (
     Outcomes,
 )
 from preflight_tui.views.results.problems import Problems
-from preflight_tui.views.results.script_run import OneTask, is_script
+from preflight_tui.views.results.script_run import OneTask, answers_for, is_script
 from preflight_tui.views.results.warnings import Warnings
 from preflight_tui.views.rollout.waves import Waves
 from preflight_tui.views.tasks.cancels import Cancels
@@ -70,6 +70,9 @@ from preflight_tui.views.tasks.states import State
 from preflight_tui.views.text.clock import EngineClock, parse_timestamp
 from preflight_tui.views.text.console_advice import event_for_console
 from preflight_tui.views.wire.frames import Wire
+
+if TYPE_CHECKING:
+    from preflight_tui.views.results.answers import Answers
 
 Key = tuple[str, str]
 
@@ -130,6 +133,8 @@ class Store:
         self.is_check = False
         self.script: OneTask | None = None
         """Set if the run is that of a one-off script."""
+        self.answers: Answers | None = None
+        """Set if the run is that of a shell command on several machines."""
         self.scripts = OwnScripts()
         self.index: dict[Key, LineIndex] = {}
         self.rewrites = Rewrites()
@@ -159,6 +164,8 @@ class Store:
         self.events += 1
         if event.ts:
             self.last_ts = event.ts
+        if self.answers is not None:
+            self.answers(event)
         if isinstance(event, TaskOutput):
             whole = self.rewrites.add(offset, event)
             self._index(self.rewrites.shown(offset, event), offset, len(line))
@@ -295,6 +302,7 @@ class Store:
                 self.plugins.discovered(event)
                 self.is_check = event.mode == "check"
                 self.script = OneTask() if is_script(event) else None
+                self.answers = answers_for(event) if len(event.targets) > 1 else None
             case RunFinished():
                 self.grid.run_finished(event)
                 if event.error:

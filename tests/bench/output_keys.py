@@ -45,7 +45,7 @@ def write_run(folder: Path, targets: int, lines: int, batch: int) -> None:
     (create_run_folder(folder, "bench") / RECORD_NAME).write_bytes(b"\n".join([*scene.lines, b""]))
 
 
-def _time_until(terminal: Pty, keys: str, text: str = "") -> float:
+def time_until(terminal: Pty, keys: str, text: str = "") -> float:
     """Wait for a pause, and then time keys until ``text``, or anything, is painted."""
     terminal.data = b"."
     while terminal.data:
@@ -64,12 +64,12 @@ def _measure(terminal: Pty, tab: str, total: int) -> bool:
     """Print the figures of the open tab, and return whether they meet the goals."""
     moves = [("v", "1 selected"), *[(_UP, "")] * 30]
     moves += [(_SHIFT_UP, f"{count} selected") for count in range(2, 12)]
-    times = {"selecting": [_time_until(terminal, *step) for step in [*moves, ("m", "11 marked")]]}
-    _time_until(terminal, "/", "find in")
+    times = {"selecting": [time_until(terminal, *step) for step in [*moves, ("m", "11 marked")]]}
+    time_until(terminal, "/", "find in")
     typed = "checksum mismatch"
     steps = [(key, f"/{typed[:end]} ") for end, key in enumerate(typed, 1)]
-    times["typing"] = [_time_until(terminal, *step) for step in steps]
-    _time_until(terminal, _ESCAPE)
+    times["typing"] = [time_until(terminal, *step) for step in steps]
+    time_until(terminal, _ESCAPE)
     is_met = True
     for name, seconds in times.items():
         p95 = statistics.quantiles(seconds, n=20, method="inclusive")[-1]
@@ -77,9 +77,9 @@ def _measure(terminal: Pty, tab: str, total: int) -> bool:
         print(f"{tab}, {name}: median {median * 1000:.0f} ms, p95 {p95 * 1000:.0f} ms")
         is_met &= p95 < _KEY_GOAL_S
     for needle, count in (("checksum mismatch", 1), ("unpacked", total), (r"ERROR|E: \w+", 1)):
-        _time_until(terminal, "/", "find in")
-        took = _time_until(terminal, f"\x1b[200~{needle}\x1b[201~", f" of {count} ·")
-        _time_until(terminal, _ESCAPE)
+        time_until(terminal, "/", "find in")
+        took = time_until(terminal, f"\x1b[200~{needle}\x1b[201~", f" of {count} ·")
+        time_until(terminal, _ESCAPE)
         print(f"{tab}, /{needle}: {count} found in {took:.2f} s")
         is_met &= took < _SEARCH_GOAL_S
     return is_met
@@ -96,10 +96,10 @@ def main() -> int:
         write_run(folder, args.targets, args.lines, args.batch)
         terminal = Pty([*PYTHON, "replay", "bench"], folder, (80, 24))
         try:
-            _time_until(terminal, "", "FINISHED")
+            time_until(terminal, "", "FINISHED")
             results: list[bool] = []
             for key, tab in (("2", "Output"), ("8", "All machines")):
-                _time_until(terminal, key, "END")
+                time_until(terminal, key, "END")
                 results.append(_measure(terminal, tab, total))
         finally:
             terminal.process.terminate()

@@ -13,6 +13,7 @@ from tests.support.pages import ROOT
 pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("debian13")]
 
 SMALL_RUNS = {
+    "answers": "--targets 4 --kilobytes 20 --rounds 1",
     "changes": "--days 8 --machines 3 --targets 2 --rounds 1",
     "delta": "--scale 0.02",
     "downtime": "",

@@ -58,7 +58,8 @@ async def ask(app: Console) -> None:
         return
     if len(rows := app.subject_rows) > 1:
         affected = {grid.rows[number].target for number in rows}
-        _ask_targets(app, remaining, affected, "machines with this failure")
+        which = "the selected machines" if app.store.answers else "machines with this failure"
+        _ask_targets(app, remaining, affected, which)
         return
     selected = remaining.get(row, [])
     if not selected and not app.over:

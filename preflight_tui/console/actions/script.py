@@ -25,7 +25,8 @@ from preflight_tui.views.text.sanitize import one_line, plain
 def ask(app: Console) -> None:
     """Prompt for a script to run on the marked or selected targets, then confirm it."""
     rows = app.store.grid.rows
-    selected = [rows[app.subject[0]].target] if 0 <= app.subject[0] < len(rows) else []
+    same_answer = app.subject_rows if app.store.answers is not None else ()
+    selected = [rows[row].target for row in same_answer or app.subject[:1] if 0 <= row < len(rows)]
     targets = marked(app) or selected
     request = _request(app)
     if not targets or request is None:

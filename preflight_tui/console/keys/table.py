@@ -157,7 +157,8 @@ TABLE: tuple[Key, ...] = (
         "machines",
         6,
     ),
-    Key("run.mark", "space", "mark", "mark or unmark the machine", "matrix targets"),
+    Key("run.mark", "space", "mark", "mark or unmark the machine", "matrix targets answers"),
+    Key("run.mark_odd", "U", "mark_odd", "mark the uncommon answers", "answers", "uncommon", 1),
     Key(
         "run.mark_all", "a", "mark_all", "mark all machines in the list, or none", "matrix targets"
     ),
@@ -509,6 +510,7 @@ _ONLY_IN = DIALOG_CONTEXTS | {
     "matrix": "machines × tasks",
     "log": "output",
     "stream": "all machines",
+    "answers": "a command's summary",
     "frames": "wire",
     "plugins": "plugins",
     "review": "review",

@@ -52,18 +52,8 @@ class SummaryScreen(ConsoleScreen):
 
     def show_body(self, changes: Changes | None) -> None:
         """Update the result and the problem list."""
-        app = self.console_app
-        result = self.query_one("#result", ListPane)
-        result.frame("Result")
-        result.show(
-            summary.result_lines(
-                self.store,
-                live=app.bridge.live,
-                record=app.options.record_display_path,
-                replay=app.options.replay and not app.bridge.ended,
-            )
-        )
-        problems = summary.find_problems(self.store, app.size.width)
+        result = self._show_result()
+        problems = summary.find_problems(self.store, self.console_app.size.width)
         pane = self.query_one("#problems", ListPane)
         self._keep_selection(pane, problems)
         count = sum(len(problem.rows) for problem in problems)
@@ -88,6 +78,20 @@ class SummaryScreen(ConsoleScreen):
         # If the changes need it, the result gives up its last lines, such as the record's path.
         taken = self._show_changes(spare, spare + max(0, above - _MIN_RESULT_HEIGHT))
         result.styles.height = above - max(0, taken - max(0, spare))
+
+    def _show_result(self) -> ListPane:
+        app = self.console_app
+        result = self.query_one("#result", ListPane)
+        result.frame("Result")
+        result.show(
+            summary.result_lines(
+                self.store,
+                live=app.bridge.live,
+                record=app.options.record_display_path,
+                replay=app.options.replay and not app.bridge.ended,
+            )
+        )
+        return result
 
     def _keep_selection(self, pane: ListPane, problems: list[summary.ProblemRow]) -> None:
         """Move the cursor with its group, which may overtake another. At the top, it stays."""

@@ -20,7 +20,7 @@ from preflight.events import (
 )
 from preflight.status.answers import Condition, Configuration
 from preflight_tui.views.results.problems import LEFTOVERS, NOTICES, Kind, Problems
-from preflight_tui.views.results.script_run import is_script
+from preflight_tui.views.results.script_run import is_command
 from preflight_tui.views.rollout.waves import Waves
 
 
@@ -122,7 +122,7 @@ class Outcomes:
                 self._cancelled_paths.add(event.path)
             case RunStarted():
                 self._is_check, self._is_health_only = event.mode == "check", event.health_only
-                self.is_command = is_script(event) and event.playbook.startswith("!")
+                self.is_command = is_command(event)
             case _:
                 pass
 

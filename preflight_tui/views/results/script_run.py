@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -22,6 +23,9 @@ from preflight.events import (
 )
 from preflight.records.run_folders import commands_folder, runs_folder
 
+if TYPE_CHECKING:
+    from preflight_tui.views.results.answers import Answers
+
 
 def is_script(run: RunStarted) -> bool:
     """Return whether a run's playbook was written by ``exec``, or by the console into a run."""
@@ -29,6 +33,20 @@ def is_script(run: RunStarted) -> bool:
     if folder == commands_folder(folder.parent.parent):
         return True
     return folder.parent == runs_folder(folder.parent.parent.parent)
+
+
+def is_command(run: RunStarted) -> bool:
+    """Return whether a run is that of a shell command, and not of a module or a playbook."""
+    return run.playbook.startswith("!") and is_script(run)
+
+
+def answers_for(run: RunStarted) -> Answers | None:
+    """Return a sink that groups the answers, if the run is that of a shell command."""
+    if not is_command(run):
+        return None
+    from preflight_tui.views.results.answers import Answers  # most runs are of playbooks
+
+    return Answers()
 
 
 class OneTask:

@@ -14,8 +14,9 @@ from __future__ import annotations
 import re
 import sys
 from collections.abc import Iterator, Sequence
+from functools import partial
 from itertools import accumulate
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
@@ -49,6 +50,9 @@ from preflight_tui.views.results.warnings import RunWarning
 from preflight_tui.views.text.parts import text_of
 from preflight_tui.views.text.sanitize import one_line, plain
 from preflight_tui.views.text.wording import first_few, most_of, pluralize
+
+if TYPE_CHECKING:
+    from preflight_tui.views.results.answers import Answer
 
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>()#+.!|~&@:-])")
 
@@ -103,23 +107,25 @@ def markdown(
     shortfalls: Sequence[Shortfall] = (),
     left_out: _LeftOut = (),
     errors: Sequence[str] = (),
+    answers: Sequence[Answer] | None = None,
     in_full: bool = False,
 ) -> str:
     """Render the failed checks, warnings and changes.
 
     Unless ``in_full``, a report that would not fit a comment loses detail first, then its end.
     ``left_out`` pairs the names of tasks that did not run with their targets. ``errors`` have
-    failed the run, but no machine.
+    failed the run, but no machine. The ``answers`` to a command take the place of the changes.
     """
     heading = f"## {escape(title[:1000])}\n" + (f"\n{totals}\n" if totals else "")
     last_line = f"\n{pluralize(len(warnings), 'warning')}\n" if warnings else ""
     comparer = Comparer(differences)
-    sections = _sections(comparer, warnings, shortfalls, left_out, errors, _Limits(in_full=in_full))
+    sections_within = partial(_sections, comparer, warnings, shortfalls, left_out, errors, answers)
+    sections = sections_within(_Limits(in_full=in_full))
     whole = "".join([heading, *sections, last_line])
     if in_full or len(whole) <= MAX_CHARS:
         return whole
     for limits in _CUTS:
-        sections = _sections(comparer, warnings, shortfalls, left_out, errors, limits)
+        sections = sections_within(limits)
         if sum(map(len, sections)) <= _CUT_CHARS:
             break
     count = sum(end <= _CUT_CHARS for end in accumulate(map(len, sections)))
@@ -134,6 +140,7 @@ def _sections(
     shortfalls: Sequence[Shortfall],
     left_out: _LeftOut,
     errors: Sequence[str],
+    answers: Sequence[Answer] | None,
     limits: _Limits,
 ) -> list[str]:
     """Return the failures, the warnings and the changes, as pieces that can be dropped whole."""
@@ -150,6 +157,9 @@ def _sections(
         for names, targets in left_out
     ]
     failures += [f"\n**error**: {escape(limits.line(one_line(error)))}\n" for error in errors]
+    troubles = [*failures, *(_warning_text(warning, limits) for warning in warnings)]
+    if answers is not None:
+        return [*troubles, *_answer_sections(answers, limits)]
     listing = ScriptListing()
     tasks = differences.unconditional_tasks()
     changes = ["\n".join(_task_lines(task, comparer, listing, limits)) + "\n" for task in tasks]
@@ -166,7 +176,18 @@ def _sections(
         changes.append(f"\nThen these health checks run: {names}\n")
     if not (failures or changes or differences.is_apply):
         changes = ["\nNothing would change.\n"]
-    return [*failures, *(_warning_text(warning, limits) for warning in warnings), *changes]
+    return [*troubles, *changes]
+
+
+def _answer_sections(answers: Sequence[Answer], limits: _Limits) -> Iterator[str]:
+    from preflight_tui.views.results.answer_text import blocks_of as answer_blocks  # rarely needed
+
+    for block in answer_blocks(answers, limits.lines):
+        answer = block.answer
+        remarks = "".join(f" ({remark})" for remark in (answer.ending, block.caveat) if remark)
+        count, names = pluralize(len(answer.machines), "machine"), limits.targets(answer.machines)
+        output = limits.block([text_of(line) for line in block.lines])
+        yield f"\n**{count}**{remarks}: {names}\n\n{output}\n"
 
 
 def not_checked_report(problems: Sequence[str]) -> str:

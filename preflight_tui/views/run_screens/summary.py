@@ -15,6 +15,7 @@ from preflight.errors import Reason
 from preflight.grouping.causes import common_text, group_by_cause
 from preflight.text import format_bytes
 from preflight_tui.views.changes.change_text import ChangeText
+from preflight_tui.views.results.answer_text import blocks_of
 from preflight_tui.views.results.problems import NOTICES, Cause, Problem
 from preflight_tui.views.results.report_groups import later_part
 from preflight_tui.views.run_screens import diagnostics
@@ -29,6 +30,7 @@ from preflight_tui.views.text.clock import format_duration, format_stopwatch
 from preflight_tui.views.text.layout import Layout
 from preflight_tui.views.text.parts import Part, Parts, label, text_of
 from preflight_tui.views.text.sanitize import one_line, plain
+from preflight_tui.views.text.wording import pluralize
 
 _MAX_NAMES = 8  # targets named on one line
 _UNLIMITED = 10_000  # cells
@@ -232,6 +234,19 @@ def _other_results(store: Store) -> list[str]:
     return lines
 
 
+def _answers(store: Store) -> list[str]:
+    """List each answer of the machines on which a command succeeded."""
+    answers = store.answers.all() if store.answers is not None else []
+    lines = [
+        f"  {block.machines}: {text_of(block.lines[0])}{block.caveat and f' ({block.caveat})'}"
+        for block in blocks_of(answers, max_lines=1)
+        if not block.answer.ending
+    ]
+    if len(lines) > _MAX_FAILURES:
+        lines[_MAX_FAILURES:] = [f"  and {pluralize(len(lines) - _MAX_FAILURES, 'other answer')}"]
+    return lines
+
+
 def _by_cause(store: Store, columns: dict[int, int]) -> list[tuple[list[int], str]]:
     """Given a column for each row, return the rows of each cause with their common reason."""
     rows = sorted(columns)
@@ -282,8 +297,7 @@ def exit_summary(
     lines += [f"  {text_of(problem.parts)}".rstrip() for problem in failures[:_MAX_FAILURES]]
     if len(failures) > _MAX_FAILURES:
         lines.append(f"  and {len(failures) - _MAX_FAILURES} more")
-    if not store.script:
-        lines += _other_results(store)
+    lines += _answers(store) if store.script else _other_results(store)
     lines += [f"  {text_of(parts)}" for parts in diagnostics.lines(store)]
     if cancelled_targets := cancelled_line(store):
         lines.append(f"  {text_of(cancelled_targets)}")

@@ -138,3 +138,21 @@ def test_the_text_is_deleted_with_the_last_record_that_needs_it(project):
     assert ["hunter2" in text for text in texts()] == [True]
     assert preflight(project, "exec", "-t", "a", "--", "true").code == 0
     assert ["hunter2" in text for text in texts()] == [False]
+
+
+def test_answers_are_grouped_in_a_log_with_quiet_and_in_a_replay(project):
+    hosts = [{"name": name, "transport": "local"} for name in "abc"]
+    make_project(project, {"pw": "Sommer2027x"}, inventory={"hosts": hosts})
+    (project / "token").write_text("Sommer2027x")
+    block = "a, b, c: key ******\n    not fully compared: secrets are masked\n"
+    script = "printf 'key '; sleep 0.5; cat token"  # the pause splits the line in the record
+
+    log = preflight(project, "exec", "-t", "all", "--run-id", "first", "--", script).out
+    streamed, _, report = log.partition("\n\n")
+    assert (streamed.count("******"), report.startswith(block)) == (3, True)
+    assert block in preflight(project, "replay", "first").out
+    assert preflight(project, "exec", "-q", "-t", "all", "--", "cat", "token").out.startswith(
+        block.replace("key ", "")
+    )
+    markdown = preflight(project, "replay", "first", "--output", "markdown").out
+    assert "**3 machines** (not fully compared: secrets are masked): a, b, c" in markdown

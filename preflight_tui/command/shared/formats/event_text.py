@@ -66,7 +66,7 @@ from preflight_tui.command.shared.formats.activity import Activity
 from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
-from preflight_tui.command.shared.report.text import report_lines
+from preflight_tui.command.shared.report.text import quiet_answer_lines, report_lines
 from preflight_tui.command.shared.terminal.colours import paint
 from preflight_tui.views.changes.differences import is_conditional
 from preflight_tui.views.changes.outlook import (
@@ -101,7 +101,7 @@ Piece: TypeAlias = str | tuple[str, str]
 class TextView:
     """An event sink that calls ``write`` once per line, without a newline.
 
-    With ``quiet``, only the final lists of warnings and failures and the summary line are written.
+    With ``quiet``, only the warnings, a command's answers, the failures and the totals are written.
     A warning that other targets may come to share is kept for that list, unless ``verbose``.
     Likewise, an action's tasks that were up to date or skipped share one line.
     """
@@ -159,6 +159,7 @@ class TextView:
 
     def __call__(self, event: Event) -> None:
         """Show one event."""
+        self._results.compare_output(event)
         if not self._results.in_full:
             event = self._own_scripts.describe(event)
         events = [event] if self._script is None else self._script.rewrite(event)
@@ -243,7 +244,7 @@ class TextView:
                     self._begun.add(event.target)
                 has_shown_output = self._verbose and not self._actions.is_folded(event)
                 is_summed_up, complete = self._actions.add(event)
-                if is_summed_up:
+                if is_summed_up or self._is_plain_answer(event):
                     self._forget_output(event)
                 else:
                     self._task_finished(event, has_shown_output)
@@ -469,6 +470,10 @@ class TextView:
             self._explained.add(event.target)
             self._failures.append(("failed", f"{event.target}: ", name, ": ", first))
 
+    def _is_plain_answer(self, event: TaskFinished) -> bool:
+        """Return whether a command has succeeded, which the engine can only call "changed"."""
+        return self._results.is_command and event.status == "changed" and not self._results.in_full
+
     def _forget_output(self, event: TaskFinished) -> None:
         self._last_output.pop((event.target, event.task), None)
         self._tails.pop((event.target, event.task), None)
@@ -595,6 +600,8 @@ class TextView:
             else:
                 self._list_warning(warning)
         if self._quiet:
+            for line in quiet_answer_lines(self._results):
+                self._write(paint(line, colour=self._colour))
             self._list_failures(event)
         else:
             for line in self._waves.halt_lines()[:1]:

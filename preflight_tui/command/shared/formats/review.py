@@ -43,6 +43,7 @@ def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
     own_scripts = OwnScripts()
 
     def on_event(event: Event) -> None:
+        results.compare_output(event)
         results(event if in_full else own_scripts.describe(event))
         names(event)
         warnings.add(event, names.of)
@@ -60,6 +61,7 @@ def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
                     shortfalls=results.shortfalls(),
                     left_out=results.problems.left_out_groups(),
                     errors=results.loose_errors.lines(),
+                    answers=results.answers() if results.is_command else None,
                     in_full=in_full,
                 )
             )

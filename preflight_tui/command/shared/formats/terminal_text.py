@@ -60,6 +60,7 @@ class TerminalView:
         self._remarks: set[str] = set()
 
     def __call__(self, event: Event) -> None:
+        self._results.compare_output(event)
         event = self._own_scripts.describe(event)
         for shown in [event] if self._script is None else self._script.rewrite(event):
             self._names(shown)

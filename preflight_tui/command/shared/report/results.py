@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from preflight.errors import Reason
 from preflight.events import CancelRequested, Event, RunStarted, TaskFinished
 from preflight_tui.views.changes.differences import Differences
 from preflight_tui.views.changes.uploads import Uploads
 from preflight_tui.views.results.outcomes import Outcomes, Shortfall
 from preflight_tui.views.results.problems import Problems
+from preflight_tui.views.results.script_run import answers_for
 from preflight_tui.views.results.warnings import LooseErrors
 from preflight_tui.views.rollout.waves import Waves
+
+if TYPE_CHECKING:
+    from preflight_tui.views.results.answers import Answer, Answers
 
 
 class Results:
@@ -28,6 +34,18 @@ class Results:
         self.healthy = self._outcomes.healthy
         self.cancelled_by = ""
         self.has_tags = False
+        self._answers: Answers | None = None
+
+    def compare_output(self, event: Event) -> None:
+        """Take in an event as it was recorded, before a view rewrites it or leaves it out."""
+        if self._answers is not None:
+            self._answers(event)
+        elif isinstance(event, RunStarted):
+            self._answers = answers_for(event)
+
+    def answers(self) -> list[Answer]:
+        """Return the distinct answers to a shell command, the rare ones last."""
+        return self._answers.all() if self._answers is not None else []
 
     def __call__(self, event: Event) -> None:
         self.differences.update(event)

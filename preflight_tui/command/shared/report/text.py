@@ -4,7 +4,7 @@ The report ends a run on a terminal (``formats/terminal_text.py``) and in a log
 (``formats/event_text.py``). Its parts come in this order:
 
 1. the warnings that the operator must read first;
-2. the changes (``views/changes/change_text.py``);
+2. the changes (``views/changes/change_text.py``), or a command's answers;
 3. the other warnings, the problems, and why a rollout halted;
 4. the totals, and the command to run next.
 """
@@ -87,7 +87,7 @@ def report_lines(
     # The changes are worded last, because one change on a large fleet must fit into the rows that
     # the totals and the advice leave.
     if results.is_command:
-        changed = []
+        changed = _answers(results, layout)
     elif width and changes.is_one_for_a_fleet and not for_review:
         others = layout.rows(closing + advice) + 2  # an empty line, and "Details"
         changed = changes.lines_within(_FLEET_CHANGE_ROWS - others)
@@ -100,6 +100,28 @@ def report_lines(
     if layout.is_shortened or (shows_output and results.problems.hides_output):
         lines.append([(f"Details: {details}", "muted")])
     return lines + advice
+
+
+def _answers(results: Results, layout: Layout) -> list[Parts]:
+    """Compare a command's answers. That of a single machine stands right above the report."""
+    if len(results.run.targets) < 2:
+        return []
+    from preflight_tui.views.results.answer_text import SHORT_LINES, answer_lines  # rarely needed
+
+    return answer_lines(results.answers(), layout, SHORT_LINES)
+
+
+def quiet_answer_lines(results: Results) -> list[Parts]:
+    """Return a command's answers for ``-q``, which has printed no output so far."""
+    if not (answers := results.answers()):
+        return []
+    from preflight_tui.views.results.answer_text import ALL_KEPT_LINES, answer_lines, are_whole
+
+    layout = Layout(results.run.targets, 0, in_full=False)
+    lines = answer_lines(answers, layout, ALL_KEPT_LINES)
+    if layout.is_shortened or not are_whole(answers, ALL_KEPT_LINES):
+        lines.append([(f"Details: {typed(['replay', results.run.run_id, '-v'])}", "muted")])
+    return lines
 
 
 def warning_lines(warning: RunWarning, layout: Layout) -> list[Parts]:
