@@ -64,6 +64,20 @@ async def test_the_end_of_the_command_leaves_a_busy_operator_where_they_are(
         await ui.sees("Answers (3)", "1 marked")
 
 
+async def test_long_names_stay_whole_beside_a_long_answer(console: Opener) -> None:
+    odd = [f"natural-history-north-wing-display-{number}" for number in range(3)]
+    scene = command_scene("ask", [*"abcd", *odd])
+    for target in (*"abcd", *odd):
+        scene.contact(target)
+        scene.begin(target, 0, "apply")
+        scene.output(target, 0, "outdated " * 20 if target in odd else "fine")
+        scene.end(target, 0, "changed")
+        scene.close(target)
+    scene.finish()
+    async with console(scene.lines) as ui:
+        await ui.sees("a, b, c, d  fine", *odd, "outdated")
+
+
 VERSION = """\
 for turn in 1 2; do mkdir old$turn 2>/dev/null && exec echo player 1.3.9; done
 mkdir older 2>/dev/null && exec echo player 1.2.0

@@ -21,6 +21,8 @@ _BORDER = 2
 _MIN_RESULT_HEIGHT = 4  # for the run's state and the count of machines
 _MIN_DETAIL_HEIGHT = 5
 _MAX_NOTES_HEIGHT = 3
+_MARGIN = 8  # the border, the cursor and the mark
+_FEW_ENTRIES = 6  # may take two rows each
 
 
 class AnswersScreen(SummaryScreen):
@@ -38,6 +40,8 @@ class AnswersScreen(SummaryScreen):
         self._blocks: list[Block] = []
         self._answered = 0  # how many machines the blocks cover
         self._entries: list[AnswerRow] = []
+        self._lines: list[Parts] = []
+        self._listed_for: object = None
 
     def body(self) -> Iterable[Widget]:
         """Create the panes."""
@@ -58,11 +62,8 @@ class AnswersScreen(SummaryScreen):
     def show_body(self, changes: Changes | None) -> None:
         """Update the result, the list and the selected answer."""
         result = self._show_result()
-        answers, marked = self.store.answers, self.console_app.marked
-        if answers is not None and answers.count != self._answered:
-            self._answered, self._blocks = answers.count, blocks_of(answers.all(), max_lines=1)
-        self._entries = answer_rows(self.store, self._blocks, self.size.width * 3 // 4)
-
+        self._update_entries()
+        marked = self.console_app.marked
         pane = self.query_one("#problems", ListPane)
         self._keep_selection(pane, [entry.place for entry in self._entries])
         hints = [pane.hint("nav.open", "opens")] if self._entries else []
@@ -70,7 +71,7 @@ class AnswersScreen(SummaryScreen):
             f"Answers ({len(self._blocks)})", f"{len(marked)} marked" if marked else "", hints
         )
         nothing: Parts = [("No answers." if self.console_app.over else "No answers yet.", "muted")]
-        pane.show([self._line(entry) for entry in self._entries] or [nothing])
+        pane.show(self._with_marks() or [nothing])
 
         detail, entry = self.query_one("#answer", ListPane), self._selected_entry()
         detail.frame(entry.place.machines if entry else "")
@@ -90,11 +91,26 @@ class AnswersScreen(SummaryScreen):
         result.styles.height = max(_MIN_RESULT_HEIGHT, min(result.content_height + _BORDER, spare))
         pane.styles.height, notes.styles.height = list_height, notes_height
 
-    def _line(self, entry: AnswerRow) -> Parts:
+    def _update_entries(self) -> None:
+        """Word the list again if the run or the width has changed, but not for a mere key."""
+        store, width = self.store, self.size.width - _MARGIN
+        if (state := (store.events, self.console_app.over, width)) == self._listed_for:
+            return
+        self._listed_for = state
+        if store.answers is not None and store.answers.count != self._answered:
+            self._answered = store.answers.count
+            self._blocks = blocks_of(store.answers.all(), max_lines=1)
+        self._entries = answer_rows(store, self._blocks)
+        rows = 2 if len(self._entries) <= _FEW_ENTRIES else 1
+        self._lines = [entry.within(width, rows) for entry in self._entries]
+
+    def _with_marks(self) -> list[Parts]:
         if not (marked := self.console_app.marked):
-            return entry.parts
-        is_marked = marked.issuperset(self._machines(entry))
-        return [("[x] " if is_marked else "[ ] ", "key"), *entry.parts]
+            return self._lines
+        return [
+            [("[x] " if marked.issuperset(self._machines(entry)) else "[ ] ", "key"), *line]
+            for entry, line in zip(self._entries, self._lines, strict=True)
+        ]
 
     def _machines(self, entry: AnswerRow) -> set[str]:
         return {self.store.grid.rows[row].target for row in entry.place.rows}
