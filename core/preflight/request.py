@@ -63,7 +63,8 @@ class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     scheduler. ``secret_vars`` maps names to ``@FILE``, or to an empty string to prompt.
     With ``pending_is_4``, a dry run that finds changes exits with code 4. An apply evaluates the
     playbook's health checks, and so does a dry run with ``health``: ``also`` or ``only`` them.
-    With ``allow_offline``, targets that never answer do not affect the exit code.
+    With ``allow_offline``, targets that never answer do not affect the exit code. ``withheld``
+    names the ``overrides`` that the continued run or the review has withheld, and is never stored.
     """
 
     playbook: Path
@@ -74,6 +75,7 @@ class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     targets: Sequence[str] = ()
     overrides: Sequence[str] = ()
     secret_vars: Mapping[str, str] = {}
+    withheld: Sequence[str] = ()
     tags: Sequence[str] = ()
     skip_tags: Sequence[str] = ()
     ignored_warnings: Sequence[str] = ()
@@ -98,7 +100,7 @@ def without_values(request: Request, names: Collection[str]) -> Request:
     """Withhold the values of the ``-e`` with these names."""
     pairs = ((text.partition("=")[0], text) for text in request.overrides)
     overrides = [name if name in names else text for name, text in pairs]
-    return msgspec.structs.replace(request, overrides=overrides) if names else request
+    return msgspec.structs.replace(request, overrides=overrides, withheld=()) if names else request
 
 
 def withheld_names(request: Request) -> list[str]:

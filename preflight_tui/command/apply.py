@@ -92,14 +92,14 @@ def _request(args: Namespace) -> Request:
 
     from preflight.errors import ConfigError
     from preflight.request import read_reviewed, withheld_names
-    from preflight_tui.command.shared.credentials.withheld import with_withheld_values
+    from preflight_tui.command.shared.credentials.withheld import with_given_values
     from preflight_tui.command.shared.running.preparation import playbook_request
 
     if args.for_run is not None:
         from preflight.history.continuation import repetition
         from preflight.records.run_folders import read_run
 
-        request = with_withheld_values(repetition(read_run(args.for_run)).request, args)
+        request = with_given_values(repetition(read_run(args.for_run)).request, args)
         return structs.replace(request, targets=args.target or request.targets)
     reviewed = args.reviewed is not None
     request = read_reviewed(args.reviewed) if reviewed else playbook_request(args)
@@ -107,9 +107,10 @@ def _request(args: Namespace) -> Request:
         problem = f"--reviewed {args.reviewed} is for {request.playbook}, which is not here"
         raise ConfigError(f"{problem}: run this in the folder where it was checked")
     if reviewed:
-        if not {text.partition("=")[0] for text in args.var} <= {*withheld_names(request)}:
+        without_value = {*withheld_names(request), *request.secret_vars}
+        if not {text.partition("=")[0] for text in args.var} <= without_value:
             raise ConfigError(_TAKEN_FROM_REVIEW)
-        request = with_withheld_values(request, args)
+        request = with_given_values(request, args, only=without_value)
     if args.review:  # the console starts the apply after the review
         request = structs.replace(request, dry_run=True, review=None)
     return structs.replace(request, state_file=args.state_file or request.state_file)

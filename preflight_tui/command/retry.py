@@ -110,8 +110,7 @@ def run(args: Namespace) -> int:
     from preflight.history.past_runs import find_run
     from preflight.request import retry_request
     from preflight.run.link.protocol import is_listening
-    from preflight_tui.command.shared.credentials.secret_vars import sources
-    from preflight_tui.command.shared.credentials.withheld import with_withheld_values
+    from preflight_tui.command.shared.credentials.withheld import with_given_values
     from preflight_tui.command.shared.running.execution import run_request
     from preflight_tui.command.shared.running.preparation import plugin_search
 
@@ -127,13 +126,8 @@ def run(args: Namespace) -> int:
     request = retry_request(past_run, paths)
     warnings = [] if args.only or args.target else [*_left_out_targets(past_run)]
     search = plugin_search(args)
-    request = structs.replace(
-        request,
-        secret_vars={**request.secret_vars, **sources(args.secret_var)},
-        plugins=search if search.extra else request.plugins,
-    )
-    request = with_withheld_values(request, args)
-    request = structs.replace(request, overrides=[*request.overrides, *args.var])
+    request = structs.replace(request, plugins=search if search.extra else request.plugins)
+    request = with_given_values(request, args)
     if args.for_review:
         request = structs.replace(request, dry_run=True, review=None)
     return run_request(request, args, warnings=warnings)

@@ -329,7 +329,9 @@ def _refuse_bad_plugin_params(
         if not handshakes:
             continue
         refuse_violations(prepared, [plan], certain_tasks([plan], names), handshakes)
-        for warning in MarkedValues(prepared.playbook, [plan], handshakes).plaintext_passwords():
+        bundled = replace(plan, tasks=tasks, health=[])
+        marked = MarkedValues(prepared.playbook, [bundled], handshakes)
+        for warning in marked.plaintext_passwords(even_if_named=True):
             if not warning.is_waived:
                 config.warn(warning)
         renderer = OfflineRenderer(plan.vars)

@@ -98,7 +98,7 @@ from preflight.records.run_folders import (
     record_order,
     runs_folder,
 )
-from preflight.request import REQUEST_NAME, forget_request, save_request
+from preflight.request import REQUEST_NAME, forget_request, save_request, withheld_names
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
 from preflight.run.rollout.halt_rules import RolloutHalts
@@ -280,13 +280,19 @@ class Engine:
 
     def _mask_plugin_params(self) -> None:
         """Mask the secret params that are known now. A plugin's task masks the others."""
-        if marked := marked_values(self._prepared):
-            for value in {*marked.secrets(), *masked_override_values(self._prepared)}:
-                self.bus.hide_param(value)
+        marked = marked_values(self._prepared)
+        secrets = marked.secrets() if marked else ()
+        for value in {*secrets, *masked_override_values(self._prepared)}:
+            self.bus.hide_param(value)
+
+    def withheld(self) -> list[str]:
+        """Return the names of the ``-e`` whose values are not stored."""
+        return withheld_names(self.stored_request)
 
     def _update_stored_request(self) -> None:
-        """Store the request again if the schemas that are known now withhold other values."""
-        earlier, self.stored_request = self.stored_request, storable_request(self._prepared)
+        """Store the request again if other values are now known to reach masked params."""
+        earlier = self.stored_request
+        self.stored_request = storable_request(self._prepared, self.bus.hidden_params)
         if self.stored_request != earlier and (self.folder / REQUEST_NAME).exists():
             save_request(self.stored_request, self.folder)
 

@@ -135,6 +135,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             emit=bus.emit,
             emit_lines=bus.emit_lines,
             hide=hide,
+            hide_param=bus.hide_param,
             run=RunEnvironment(
                 has_secrets=self.vault.has_secrets,
                 mask_secrets=bus.mask_secrets,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -199,26 +199,49 @@ def marked_values(prepared: Prepared) -> MarkedValues | None:
     return MarkedValues(prepared.playbook, prepared.plans, cached)
 
 
-def storable_request(prepared: Prepared) -> Request:
-    """Return the request without the ``-e`` values that may reach a plugin's masked param."""
-    return without_values(prepared.request, _masked_names(prepared, with_unknown=True))
+def storable_request(prepared: Prepared, seen: Collection[str] = ()) -> Request:
+    """Return the request without the ``-e`` values that may reach a plugin's masked param.
+
+    ``seen`` has the values that such params have had during the run.
+    """
+    masked = {*_masked_values(prepared, with_unknown=True), *seen}
+    return without_values(prepared.request, _masked_names(prepared.request, masked))
 
 
 def masked_override_values(prepared: Prepared) -> list[str]:
     """Return the ``-e`` values that reach a masked param, according to the cached schemas."""
-    names = _masked_names(prepared, with_unknown=False)
+    names = _masked_names(prepared.request, _masked_values(prepared, with_unknown=False))
     pairs = (text.partition("=") for text in prepared.request.overrides)
     return [value for name, _, value in pairs if name in names]
 
 
-def _masked_names(prepared: Prepared, *, with_unknown: bool) -> set[str]:
-    overrides = prepared.request.overrides
-    used = _descriptors(prepared) if overrides else {}
+def hide_broken_passwords(prepared: Prepared, problems: Sequence[Problem]) -> None:
+    """Reword the errors that quote an ``-e`` as a template, if it may be a plugin's password."""
+    for name, _, value in (text.partition("=") for text in prepared.request.overrides):
+        quoting = [it for it in problems if "{{" in value and f": {value}: " in it.message]
+        if quoting and _descriptors(prepared):
+            for problem in quoting:
+                problem.message = (
+                    f"-e {name} is not a valid template: correct it, or if it is a password, "
+                    f"pass it with --secret-var {name}"
+                )
+
+
+def _masked_names(request: Request, masked: Collection[str]) -> set[str]:
+    if not masked:
+        return {*request.withheld}
+    from preflight.validation.masked_overrides import names_with  # most runs have no plugin
+
+    return {*request.withheld, *names_with(masked, request.overrides)}
+
+
+def _masked_values(prepared: Prepared, *, with_unknown: bool) -> set[str]:
+    used = _descriptors(prepared) if prepared.request.overrides else {}
     if not (plugins := {name: found for name, found in used.items() if found or with_unknown}):
         return set()
-    from preflight.validation.masked_overrides import masked_names  # most runs have no plugin
+    from preflight.validation.masked_overrides import masked_values  # most runs have no plugin
 
-    return masked_names(overrides, prepared.playbook, prepared.plans, plugins)
+    return masked_values(prepared.playbook, prepared.plans, plugins)
 
 
 def _descriptors(prepared: Prepared) -> dict[str, Descriptor | None]:

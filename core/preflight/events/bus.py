@@ -56,6 +56,8 @@ class Bus:
         self._secrets = Secrets()
         self._streams = StreamMasker(self._secrets)
         self._without_params = self._secrets  # a set of its own once a param is hidden
+        self.hidden_params: set[str] = set()
+        self.on_hidden_param: Callable[[str], None] = lambda value: None
 
     def add_sink(self, sink: Sink) -> None:
         """Deliver all future events to ``sink``."""
@@ -74,6 +76,10 @@ class Bus:
 
     def hide_param(self, value: str) -> None:
         """Mask the plain value of a plugin's param, without making it a secret for any guard."""
+        if value in self.hidden_params:
+            return
+        self.hidden_params.add(value)
+        self.on_hidden_param(value)
         if self._without_params is self._secrets:
             self._without_params = self._secrets.copy()
         self._secrets.add(value)

@@ -177,6 +177,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     verify_folder: VerifyFolder | None = None
     review: Review | None = None
     mask: Callable[[str], str] = str
+    hide_param: Callable[[str], None] = lambda value: None
     review_keys: Sequence[bytes] = ()
     """Keys for fingerprints that involve secrets. New fingerprints use the first."""
     digests: Digests | None = None

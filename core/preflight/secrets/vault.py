@@ -48,6 +48,19 @@ def pop_identity_variable() -> str:
     return os.environ.pop(IDENTITY_VARIABLE, "")
 
 
+def read_variable_file(variable: str, file: str) -> str:
+    """Return the value of ``--secret-var NAME=@FILE``. Raises :class:`PreflightError`."""
+    try:
+        text = decode(read_limited(expand_user(file)))
+    except (OSError, UnicodeDecodeError) as exc:
+        reason = exc.strerror if isinstance(exc, OSError) else "not a text file"
+        advice = Advice.TYPE_SECRET.format(name=variable)
+        remedy = f"to enter a value that starts with @, {advice}"
+        raise secret_error(f"--secret-var {variable}=@{file}: {reason}; {remedy}") from exc
+    # Strip the newline that an editor adds to a single line. Keep longer files intact.
+    return text.rstrip("\r\n") if text.count("\n") == 1 else text
+
+
 class Vault:
     """Decrypts secrets by name.
 
@@ -274,24 +287,13 @@ class Vault:
             source = self._variables[name]
             variable = name.removeprefix(VARIABLE_PREFIX)
             value = (
-                self._from_file(variable, source[1:])
+                read_variable_file(variable, source[1:])
                 if source
                 else self._ask(question_for(variable))
             )
             self._values[name] = value
             self._hide(self._values[name])
         return self._values[name]
-
-    def _from_file(self, variable: str, file: str) -> str:
-        try:
-            text = decode(read_limited(expand_user(file)))
-        except (OSError, UnicodeDecodeError) as exc:
-            reason = exc.strerror if isinstance(exc, OSError) else "not a text file"
-            advice = Advice.TYPE_SECRET.format(name=variable)
-            remedy = f"to enter a value that starts with @, {advice}"
-            raise secret_error(f"--secret-var {variable}=@{file}: {reason}; {remedy}") from exc
-        # Strip the newline that an editor adds to a single line. Keep longer files intact.
-        return text.rstrip("\r\n") if text.count("\n") == 1 else text
 
     def _read_file(self, name: str) -> bytes:
         path = self.path(name)

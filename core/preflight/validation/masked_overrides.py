@@ -5,7 +5,7 @@ Until a plugin has sent its schemas, any of its params may be a masked one.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 
 from preflight.errors import PreflightError
@@ -19,18 +19,17 @@ from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import Text, all_texts
 from preflight.project.playbook.used_vars import task_vars, used_vars
 from preflight.templating.template import has_template, mentioned_vars
-from preflight.validation.plugin_marks import is_literal, known_params
+from preflight.validation.plugin_marks import known_params
 
 _EVERYTHING = SchemaMarks({"writeOnly": True})
 
 
-def masked_names(
-    overrides: Sequence[str],
+def masked_values(
     playbook: Playbook,
     plans: Sequence[TargetPlan],
     plugins: Mapping[str, Descriptor | None],
 ) -> set[str]:
-    """Return the names of the ``overrides`` that have a masked value, or a part of one."""
+    """Return the values of the masked params, and of the variables that they read."""
     masked: set[str] = set()
     for name, known in plugins.items():
         of_config = SchemaMarks.of(known, "config_schema") if known else _EVERYTHING
@@ -41,11 +40,16 @@ def masked_names(
             masked.update(_in_config(config, of_config, plan))
             for task in tasks:
                 masked.update(_in_params(task, of_params, plan))
+    return masked
+
+
+def names_with(masked: Collection[str], overrides: Sequence[str]) -> set[str]:
+    """Return the names of the ``overrides`` that have a masked value, or a part of one."""
     long = [value for value in masked if len(value) >= MIN_SECRET_CHARS]
     return {
         name
         for name, _, value in (override.partition("=") for override in overrides)
-        if value and is_literal(value)
+        if value and not has_template(value)
         if value in masked or any(part in value for part in long)
     }
 

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import filterfalse
 from typing import TYPE_CHECKING
 
 from preflight.errors import PreflightError
 from preflight.events.masking.names import is_plaintext_password
-from preflight.parsing.nested import as_dict
+from preflight.parsing.nested import as_dict, texts_with_paths
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.descriptors import Descriptor
 from preflight.plugins.schema_marks import SchemaMarks, key_name
 from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.templating.scope import REFERENCE
 from preflight.templating.template import has_template
 from preflight.validation.prerender import later_items, prerender, prerender_item
 from preflight.warnings import NamedWarning, Warn
@@ -41,7 +41,7 @@ class MarkedValues:
     def secrets(self) -> Iterator[str]:
         """Yield the values to mask."""
         for _, _, marks, values in self._values():
-            yield from filter(is_literal, marks.secrets(values))
+            yield from filterfalse(has_template, marks.secrets(values))
 
     def deprecations(self) -> Iterator[NamedWarning]:
         """Yield one warning for each task, and for each config, that has deprecated keys."""
@@ -52,18 +52,25 @@ class MarkedValues:
                 warned.add(key)
                 yield self._located(warning, task)
 
-    def plaintext_passwords(self) -> Iterator[NamedWarning]:
-        """Yield a warning for each plain password, unless its key's name already gives one."""
+    def plaintext_passwords(self, *, even_if_named: bool = False) -> Iterator[NamedWarning]:
+        """Yield a warning for each plain password.
+
+        Without ``even_if_named``, leave out those that the name of their key already reports.
+        """
+        written: list[object] = [self._playbook.plugins, *(plan.vars for plan in self._plans)]
+        written += [[task.params, task.for_each] for task in self._playbook.tasks]
+        named = () if even_if_named else _named_passwords(written)
         warned: set[tuple[str, str]] = set()
         for subject, task, marks, values in self._values():
             for path, text in marks.passwords(values):
                 place = (task.key if task else subject, key_name(path))
-                is_plain = is_literal(text) and is_plaintext_password("password", text)
-                if is_plain and place not in warned and not is_plaintext_password(path[-1], text):
+                is_plain = not has_template(text) and is_plaintext_password("password", text)
+                if is_plain and place not in warned and text not in named:
                     warned.add(place)
                     warning = Warn.PLAINTEXT_PASSWORD.saying(
                         f"{subject}: {place[1]} is a plain-text password: "
-                        "run preflight secret encrypt NAME, use secret:NAME"
+                        "run preflight secret encrypt NAME, use secret:NAME, "
+                        "or pass it in a variable with --secret-var"
                     )
                     yield self._located(warning, task)
 
@@ -75,15 +82,15 @@ class MarkedValues:
         for name, schemas in self._schemas.items():
             of_config = SchemaMarks.of(schemas, "config_schema")
             of_params = SchemaMarks.of(schemas, "params_schema")
-            if of_config:
-                config = as_dict(self._playbook.plugins.get(name))
-                yield f"the config of {name}", None, of_config, config
-            if not of_params:
+            if not (of_config or of_params):
                 continue
+            config = as_dict(self._playbook.plugins.get(name))
             for plan in self._plans:
                 renderer = OfflineRenderer(plan.vars)
+                if of_config:
+                    yield f"the config of {name}", None, of_config, known_config(config, renderer)
                 for task in plan.all_tasks:
-                    if task.module == name:
+                    if task.module == name and of_params:
                         for params in known_params(task, renderer):
                             yield name, task, of_params, params
 
@@ -96,6 +103,16 @@ def known_params(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[_Values]
             yield prerender_item(task, renderer, scope).params
 
 
-def is_literal(text: str) -> bool:
-    """Return whether a text is a value itself, and neither a template nor a secret's name."""
-    return not (text.startswith(REFERENCE) or has_template(text))
+def known_config(config: _Values, renderer: OfflineRenderer) -> _Values:
+    """Return a plugin's config, rendered as far as is possible offline."""
+    known = dict(config)
+    for key, written in config.items():
+        with suppress(PreflightError):  # a template's error has a report of its own
+            if (rendered := renderer.value(written, renderer.root)).is_known:
+                known[key] = rendered.value
+    return known
+
+
+def _named_passwords(values: object) -> set[str]:
+    pairs = texts_with_paths((), values)
+    return {text for keys, text in pairs if keys and is_plaintext_password(keys[-1], text)}

@@ -38,6 +38,7 @@ class Invocation(NamedTuple):
     cwd: Path
     mask: Callable[[str], str]
     review_file: Path | None = None  # of --save or --reviewed
+    withheld: Callable[[], list[str]] = list  # the names of the -e whose values are not stored
 
 
 def kept_variables(invocation: Invocation) -> list[str]:

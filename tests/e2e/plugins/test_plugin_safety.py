@@ -464,3 +464,36 @@ def test_plugin_run_keeps_no_secret_under_a_misspelled_name(folder):
     outcome = preflight(folder, "plugin", "run", "probe", *flags)
     assert (outcome.code != 0, "pni" in outcome.out + outcome.err) == (True, True)
     assert_nowhere(folder, outcome, PIN)
+
+
+@pytest.mark.parametrize("kind", ["diff", "loop", "no diff"])
+def test_the_advice_finishes_a_reviewed_apply_that_stopped_midway(folder, tmp_path, kind):
+    declarations = f"""
+    def look(self, ctx, handle, name):
+        is_new = handle.get_optional_file("{tmp_path}/" + name) is None
+        changes = [Change(name, None, "new")] * (is_new and {kind != "no diff"})
+        return CheckResult(is_new or ctx.interrupted, changes=changes)
+    def make(self, handle, name):
+        handle.put_file("{tmp_path}/" + name, b"new")
+        handle.run_command("cd {tmp_path} && test -e go && touch reloaded", check=True)
+        return ApplyResult()
+"""
+    name, keys = ("{{ item }}", {"for_each": ["page"]}) if kind == "loop" else ("page", {})
+    steps = f"self.look(ctx, handle, '{name}')", f"self.make(handle, '{name}')"
+    write(folder, probe(*steps, **keys), declarations=declarations)
+    save, apply = ("check", "site.yml", "--save", "seen"), ("apply", "--reviewed", "seen")
+    preflight(folder, *save)
+    failed = preflight(folder, *apply)
+    assert failed.code == 1
+    (tmp_path / "go").touch()
+    if kind == "no diff":
+        assert "preflight retry" in failed.out
+        assert preflight(folder, "retry").code == 0
+    else:
+        assert "retry refuses it: save a new review" in failed.out
+        refused = preflight(folder, "retry")
+        assert refused.code == 3
+        assert kind == "loop" or "in the middle of this task" in refused.out
+        assert "Next: preflight check site.yml --save" in refused.out
+        assert [preflight(folder, *words).code for words in (save, apply)] == [0, 0]
+    assert (tmp_path / "reloaded").exists()

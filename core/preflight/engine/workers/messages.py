@@ -146,6 +146,12 @@ class Hide(_Message, frozen=True, kw_only=True, tag="hide"):
     secret: str
 
 
+class HideParam(_Message, frozen=True, kw_only=True, tag="hide_param"):
+    """A worker has masked a plugin's param, so an ``-e`` with this value must not be stored."""
+
+    value: str
+
+
 class ReadSecret(_Message, frozen=True, kw_only=True, tag="read_secret"):
     """Ask for a secret that the worker lacks. The main process may prompt."""
 
@@ -203,6 +209,7 @@ FromWorker: TypeAlias = (
     Ready
     | Call
     | Hide
+    | HideParam
     | ReadSecret
     | ReadInventory
     | Notice

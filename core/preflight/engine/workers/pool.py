@@ -16,6 +16,7 @@ from preflight.engine.workers.messages import (
     FromWorker,
     HealthDone,
     Hide,
+    HideParam,
     InventoryAnswer,
     Notice,
     ReadInventory,
@@ -174,6 +175,8 @@ class WorkerHandle:
             case Hide():
                 self._context.hide(message.secret)
                 self._share_secret(message)
+            case HideParam():
+                self._context.hide_param(message.value)
             case ReadSecret():
                 self.send(self._read_secret(message.name))
             case ReadInventory():

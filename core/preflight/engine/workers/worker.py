@@ -31,6 +31,7 @@ from preflight.engine.workers.messages import (
     FromWorker,
     HealthDone,
     Hide,
+    HideParam,
     InventoryAnswer,
     Notice,
     Plan,
@@ -77,6 +78,7 @@ class Worker:
         self._strict = setup.config.settings.fail_fast
         self._bus = bus = Bus(setup.config.run.id)
         bus.add_sink(self._send_event)
+        bus.on_hidden_param = lambda value: send(HideParam(value=value))
         self._is_serving = False
         for secret in setup.secrets:
             bus.hide(secret)

@@ -41,6 +41,7 @@ from preflight.run.review.refusal import CHANGED, UNSEEN, ReviewError, differenc
 from preflight.run.review.target_review import Rehearsed, TargetReview
 
 _PARTLY_DONE = f"{CHANGED}, and needs only some of the approved changes now"
+_INTERRUPTED = f"{CHANGED}, perhaps only because an apply stopped in the middle of this task"
 
 
 class ComparingReview(RecordingReview):
@@ -51,8 +52,10 @@ class ComparingReview(RecordingReview):
         super().__init__(context, inputs, target.pending, expected.format if expected else CURRENT)
         self._target = target  # shared by the target's tasks, and later read by ``enforcing.py``
         self.may_run_after_all |= expected is not None
+        self._was_interrupted = False
 
     async def bind(self, ctx: TaskContext) -> None:
+        self._was_interrupted = ctx.after_failure
         if self.expected is not None:
             await super().bind(ctx)
             if self._inputs.check_runs_code:
@@ -169,17 +172,18 @@ class ComparingReview(RecordingReview):
         """Return the refusal for findings that differ. The clues tell which inputs or files do."""
         findings = self._findings
         names = changed_parts(key, self._input_parts(), expected.input_clues)
+        problem = _INTERRUPTED if self._was_interrupted and not names else CHANGED
         if not names:
             names = changed_parts(key, findings.parts, expected.target_clues)
         if names:
-            return difference(names, CHANGED, findings.effects, or_source=True)
+            return difference(names, problem, findings.effects, or_source=True)
 
         # No single part is known to differ, so list everything that the task changes.
         names = findings.declared_paths() or findings.changed_names()
         has_fewer_parts = 0 < len(clues_to(key, findings.parts)) < len(expected.target_clues)
         if has_fewer_parts:
             return difference(names, _PARTLY_DONE, findings.effects)
-        return difference(names, CHANGED, findings.effects, or_source=True)
+        return difference(names, problem, findings.effects, or_source=True)
 
     def _finds_the_expected(self, expected: Fingerprint, key: bytes) -> bool:
         """Return whether the findings match the review, or differ only because of finished tasks.

@@ -24,6 +24,7 @@ from preflight_tui.command.shared.credentials.secret_vars import inline_answers
 def make_prompter(args: Namespace) -> Ask:
     """Return this command's prompt function. Values from ``--secret-var`` need no prompt."""
     answers = inline_answers(getattr(args, "secret_var", []))
+    answers.update(getattr(args, "secret_answers", {}))  # from with_given_values()
 
     def ask(question: str) -> str:
         if question in answers:

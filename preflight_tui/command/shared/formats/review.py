@@ -18,8 +18,6 @@ from preflight.request import (
     Request,
     read_reviewed,
     reviewed_request,
-    withheld_names,
-    without_values,
     write_reviewed,
 )
 from preflight.warnings import Warn
@@ -107,7 +105,7 @@ class ReviewWriter:
                 )
 
     def _write(self, request: Request, engine: Engine) -> None:
-        request = without_values(request, withheld_names(engine.stored_request))
+        request = replace(request, overrides=engine.stored_request.overrides, withheld=())
         self._differences.select(self._differences.groups(), on=True)
         review = replace(self._differences.review(engine.run_id), encrypted_key=self._encrypted_key)
         try:

@@ -28,6 +28,7 @@ from preflight_tui.views.text.command_line import (
 )
 
 _EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instead of retry."
+_HALF_MADE = "If a task has made only a part of its changes, retry refuses it: save a new review."
 _FIX_FIRST = "Fix or revert the change first, unless the halt had another cause."
 _UNTRIED = "If the change is still bad, the command below breaks another machine."
 _UNKNOWN_SOAK = (
@@ -241,7 +242,10 @@ def _apply_what_was_checked(run: _Run) -> Step | None:
     if run.invocation and run.review_file:
         waves = rollout_flags(run.invocation.request.rollout)
         words = ["apply", *flag("--reviewed", run.review_file), *waves]
-        return Step("Next", typed(words), run.halt_caveat)
+        names = run.invocation.withheld()
+        flags = " ".join(f"--secret-var {name}=@FILE" for name in names)
+        asks = f"It asks for {', '.join(names)} again. In a script, add {flags}." if names else ""
+        return Step("Next", typed(words), f"{run.halt_caveat} {asks}".strip())
     return run.again("apply", label="Next")
 
 
@@ -290,6 +294,8 @@ def _retry(run: _Run) -> Step:
     if limit_s := run.longer_timeout_s:  # a retry would inherit the limit
         label, flags = f"{label}, with more time", [*flags, "--timeout", f"{limit_s}s"]
     caveat = _EARLIER_EDIT if run.review is None and run.failed_after_a_change else ""
+    if run.review is not None and not run.is_only_offline:
+        caveat = _HALF_MADE
     return Step(label, typed(["retry", run.end.run_id, *flags]), caveat)
 
 

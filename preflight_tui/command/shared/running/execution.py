@@ -65,7 +65,8 @@ def run_request(
     validation = TwoStepValidation(partial(show_notice, args))
     prepared = prepare_request(request, args, validation.before_claim, fetch=True)
     masked = masked_override_values(prepared)  # these are neither printed nor stored
-    plain = [text for text in getattr(args, "var", []) if text.partition("=")[2] not in masked]
+    given = (text for text in getattr(args, "var", []) if text in prepared.request.overrides)
+    plain = [text for text in given if text.partition("=")[2] not in masked]
     warnings = [*warnings, *plain_secret_warnings(plain)]
     warnings += prepared.service_warnings()
     prepared = replace(prepared, retry_warnings=[*prepared.retry_warnings, *warnings])
@@ -148,7 +149,7 @@ async def _run(
             advised = prepared.request
             if advised.dry_run:
                 advised = replace(advised, rollout=prepared.stopped_rollout_flags())
-            invocation = Invocation(advised, cwd, engine.bus.mask, review_file)
+            invocation = Invocation(advised, cwd, engine.bus.mask, review_file, engine.withheld)
             sink = sink_for(args, writer.text(sys.stdout.encoding), invocation=invocation)
             overrides = () if args.output == "json" else prepared.request.overrides
             printer = _EventPrinter(hiding_plain_secrets(sink, overrides), writer)

@@ -10,7 +10,7 @@ from pathlib import Path
 from msgspec import structs
 
 from preflight.engine.preparation import Prepared, try_prepare
-from preflight.engine.validation import blocking_errors
+from preflight.engine.validation import blocking_errors, hide_broken_passwords
 from preflight.engine.warning_scope import refusal_of_run
 from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.plugins.discovery import PluginSearch
@@ -80,6 +80,7 @@ def prepare_request(
             raise ConfigError(f"{path} is a review, not a playbook: use apply --reviewed {path}")
         if prepared is None:
             raise ConfigError(sort_problems(problems))
+        hide_broken_passwords(prepared, problems)
         if find_warnings is None:
             raise refusal_of_run(prepared, sort_problems(problems))
         warnings = (
@@ -112,8 +113,10 @@ def _is_review(path: Path) -> bool:
 def _with_flags(request: Request, args: Namespace) -> Request:
     trace: Path | None = getattr(args, "trace_wire", None)
     beside: Path | None = getattr(args, "executable_location", None)
+    overridden = tuple(f"{name}=" for name in request.secret_vars)
     updated = structs.replace(
         request,
+        overrides=[text for text in request.overrides if not text.startswith(overridden)],
         plugins=structs.replace(request.plugins, beside=beside),
         settings={**request.settings, **settings(args)},
         ignored_warnings=sorted({*request.ignored_warnings, *getattr(args, "ignore_warning", ())}),
