@@ -6,11 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from preflight.events import PlannedTask, TargetReady, TargetStarted
 from preflight.request import Request
 from screenshots.fleet_answers import BROKEN, OFFLINE, OUTDATED, command_scene, fleet_answers
 from tests.tui.harness import Opener
 from tests.tui.terminal import PYTHON, record, tmux
-from tests.tui.test_script import create_run
+from tests.tui.test_script import POSIX, WINDOWS, create_run
 
 
 @pytest.mark.parametrize(
@@ -76,6 +77,27 @@ async def test_long_names_stay_whole_beside_a_long_answer(console: Opener) -> No
     scene.finish()
     async with console(scene.lines) as ui:
         await ui.sees("a, b, c, d  fine", *odd, "outdated")
+
+
+async def test_enter_opens_the_output_of_a_windows_machine_in_a_mixed_fleet(
+    console: Opener,
+) -> None:
+    scene = command_scene("ask", ["pi", "till"])
+    scene.tasks.append(PlannedTask(key="t02", name="ask", module="powershell"))
+    for target, info, used in (("pi", POSIX, 0), ("till", WINDOWS, 1)):
+        scene.emit(TargetStarted(target=target, transport="ssh", address="", tasks=scene.tasks))
+        scene.emit(TargetReady(target=target, info=info))
+        for task in range(2):
+            if task == used:
+                scene.begin(target, task, "apply")
+                scene.output(target, task, info.family)
+            scene.end(target, task, "changed" if task == used else "skipped")
+        scene.close(target)
+    scene.finish()
+    async with console(scene.lines) as ui:
+        await ui.sees("pi  linux", "till  windows")
+        await ui.press("down", "enter")
+        await ui.sees("out    windows")
 
 
 VERSION = """\

@@ -85,7 +85,7 @@ def answer_rows(store: Store, blocks: Sequence[Block]) -> list[AnswerRow]:
 def _column_of(store: Store, row: int) -> int:
     """Return the column of the command, which depends on the machine's system."""
     columns = range(len(store.grid.columns))
-    return next((column for column in columns if store.grid.has_cell(row, column)), -1)
+    return next((column for column in columns if (row, column) in store.grid.details), -1)
 
 
 def _state(answer: Answer) -> State:
