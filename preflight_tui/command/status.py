@@ -110,10 +110,11 @@ def _is_sound(status: TargetStatus) -> bool:
 
 
 def _print_text(targets: list[TargetStatus], now: float) -> None:
-    limit = _MAX_REASONS if len(targets) > 1 else None
+    is_alone = len(targets) == 1
+    limit = None if is_alone else _MAX_REASONS
     rows: list[list[str]] = []
     for status in targets:
-        reasons = fleet.reasons_for(status, now, limit)
+        reasons = fleet.reasons_for(status, now, limit, explains_halts=is_alone)
         # On a terminal, each reason gets its own row. In a pipe, a target has only one row.
         first, *more = reasons if reasons and sys.stdout.isatty() else ["; ".join(reasons)]
         answers = condition_of(status).word, configuration_of(status).word
@@ -126,8 +127,10 @@ def _print_text(targets: list[TargetStatus], now: float) -> None:
             del row[3]
     print_table(names, rows, wrap=True)
     sys.stdout.flush()  # so that the totals come last where both streams are captured
-    if len(targets) == 1 and (change := targets[0].last_change):
+    if is_alone and (change := targets[0].last_change):
         print_error(describe_last_change(change))  # stdout has only the table
+    for explanation in [] if is_alone else fleet.halt_explanations(targets):
+        print_error(explanation)
     for answer, totals in fleet.totals(targets).items():
         if totals:
             print_error(f"{answer}: {', '.join(text_of(total.parts) for total in totals)}")

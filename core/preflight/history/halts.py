@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
 from preflight.events import HaltNotice, TargetFinished
 from preflight.system.listing import first_few
 
@@ -38,6 +42,16 @@ def describe_halt_with_fix(halt: HaltNotice) -> str:
         return describe_halt(halt)
     fix = _FIXES.get(halt.kind, _FIXES["broken"]).format(machine=halt.broke)
     return f"{describe_halt(halt)}: {fix}"
+
+
+def one_notice_for_each_halt(notices: Iterable[HaltNotice]) -> list[HaltNotice]:
+    """Merge the targets' notices. That of the halt's own machine knows best what the fix is."""
+    merged: dict[tuple[str, str], HaltNotice] = {}
+    for notice in sorted(notices, key=lambda each: each.kind == "held"):
+        key = notice.broke, notice.applied.run_id
+        first = merged.get(key, notice)
+        merged[key] = replace(first, tasks=notice.tasks | first.tasks)
+    return [*merged.values()]
 
 
 def closed_halt_runs(event: TargetFinished) -> list[str]:

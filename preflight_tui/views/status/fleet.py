@@ -19,11 +19,11 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, cast
 
 from preflight.errors import Reason
-from preflight.events import RolloutChanged, to_json
+from preflight.events import HaltNotice, RolloutChanged, to_json
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
-from preflight.history.halts import describe_halt_with_fix
+from preflight.history.halts import describe_halt_with_fix, one_notice_for_each_halt
 from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight.status.state import State, state_of
 from preflight_tui.views.logs.search import Term, parse_query
@@ -84,6 +84,7 @@ _CUT_SHORT = {
 }
 
 AWAITED = "the rollout of {} stopped before this machine: after any fix, apply again"
+_STOPPED_ROLLOUT = "the rollout of {} has stopped: after any fix, apply again"
 _OUTDATED_READING = "the task {task!r} needs a check: {detail}"
 MISSED_APPLY = "the apply of {playbook} at {time}"
 _CAUSES = {
@@ -208,11 +209,17 @@ def reason_for(status: TargetStatus, now: float, limit: int | None = None) -> st
 
 
 def reasons_for(
-    status: TargetStatus, now: float, limit: int | None = None, *, is_brief: bool = False
+    status: TargetStatus,
+    now: float,
+    limit: int | None = None,
+    *,
+    is_brief: bool = False,
+    explains_halts: bool = True,
 ) -> list[str]:
     """Explain a target's state, and then add whatever else keeps it from being up to date.
 
-    With ``is_brief``, a failure has only its cause, and not its task or health check.
+    With ``is_brief``, a failure has only its cause, and not its task or health check. Unless it
+    ``explains_halts``, it only mentions them, and :func:`halt_explanations` has the rest.
     """
     state, rollouts = state_of(status), (status.assessment or Assessment()).in_rollout
     if state is State.OUT_OF_SERVICE:
@@ -228,7 +235,7 @@ def reasons_for(
     if state is State.LOADING:
         return []
 
-    reasons = _problem_reasons(status, state, now, is_brief)
+    reasons = _problem_reasons(status, state, now, is_brief, explains_halts)
     if state is State.UNCHECKED and not reasons:
         has_playbook = status.assessment is not None and status.assessment.playbooks
         reasons = ["not contacted yet" if has_playbook else "no playbook has run here"]
@@ -249,7 +256,38 @@ def reasons_for(
     return reasons
 
 
-def _problem_reasons(status: TargetStatus, state: State, now: float, is_brief: bool) -> list[str]:
+def halt_explanations(targets: Sequence[TargetStatus]) -> list[str]:
+    """Explain each halt that the targets' reasons mention once, with its fix."""
+    silent = State.OUT_OF_SERVICE, State.PAUSED, State.RUNNING, State.LOADING
+    targets = [status for status in targets if state_of(status) not in silent]
+    halts = (halt for status in targets for halt in status.halts if halt.is_open)
+    stopped = {playbook for status in targets for playbook in _awaited_without_halt(status)}
+    lines = [
+        *map(describe_halt_with_fix, one_notice_for_each_halt(halts)),
+        *map(_STOPPED_ROLLOUT.format, sorted(stopped)),
+    ]
+    return [*dict.fromkeys(map(one_line, lines))]
+
+
+def _mention(halt: HaltNotice) -> str:
+    if not halt.is_open:  # it concerns this machine alone
+        return describe_halt_with_fix(halt)
+    return f"waits for the halt at {halt.broke}" if halt.kind == "held" else "a halt is open here"
+
+
+def _awaited_without_halt(status: TargetStatus) -> list[str]:
+    """Return the playbooks whose rollout stopped before the target, with no halt to explain it."""
+    noted = status.history.halts
+    return [
+        playbook
+        for playbook in (status.assessment or Assessment()).awaited
+        if not any(halt.is_open and halt in status.halts for halt in noted.get(playbook, ()))
+    ]
+
+
+def _problem_reasons(
+    status: TargetStatus, state: State, now: float, is_brief: bool, explains_halts: bool
+) -> list[str]:
     """List what is wrong with a target, the most urgent first. A reason may appear twice."""
     # What is broken. A failed task comes before the failed health check that it may explain.
     reasons = _contact_reasons(status, now)
@@ -269,13 +307,17 @@ def _problem_reasons(status: TargetStatus, state: State, now: float, is_brief: b
     for uncertainty in status.uncertainties:
         if uncertainty.cause is Cause.NEWER_COMMIT:
             reasons.append(describe(uncertainty, now))
-    reasons += map(describe_halt_with_fix, status.halts)
+    reasons += map(describe_halt_with_fix if explains_halts else _mention, status.halts)
 
     # What is unknown or still to do.
     for health in status.measured_verdicts:
         repeats_lost_contact = status.reachable is False and health.is_unreachable
         if health.verdict == "unknown" and not repeats_lost_contact:
             reasons.append(f"health unknown: {health.reason}")
+    if explains_halts:
+        reasons += map(AWAITED.format, (status.assessment or Assessment()).awaited)
+    else:
+        reasons += map("waits for the stopped rollout of {}".format, _awaited_without_halt(status))
     reasons += _pending_reasons(status)
     for health in status.verdicts:
         if health not in status.measured_verdicts:
@@ -374,7 +416,6 @@ def subject_of(uncertainty: Uncertainty) -> str:
 def _pending_reasons(status: TargetStatus) -> Iterator[str]:
     assessment = status.assessment or Assessment()
     names = [task.action or task.name for task in pending_tasks(assessment)]
-    yield from map(AWAITED.format, assessment.awaited)
     result = status.last_result
     if names and result is not None and result.reason == Reason.NOT_AS_REVIEWED:
         yield "it differed from the review"

@@ -31,10 +31,27 @@ def test_a_check_and_then_the_status_show_the_halt(site):
     assert "Fix or revert the change first" in output
     assert offer(output) == ["apply", "site.yml", *FLAGS]
     table = site.run("status", "--exit-code", code=4)
-    assert table.count(OPEN) == 3
+    assert table.count(OPEN) == 1
     row = status(site)["b"]
     assert (row["state"], row["configuration"], row["pending"]) == ("pending", "pending", 1)
     assert [(each["kind"], each["broke"]) for each in row["halts"]] == [("held", "a")]
+
+
+@pytest.mark.parametrize("has_record", [True, False])
+def test_the_table_explains_a_halt_once_and_the_other_forms_keep_the_whole_text(
+    tmp_path, has_record
+):
+    site = halted_site(tmp_path / "site", has_record=has_record)
+    if not has_record:
+        site.run("check", "site.yml", code=1)
+    table = site.run("status")
+    rows = {line.split()[0]: line for line in table.splitlines()}
+    assert rows["b"].endswith("  waits for the halt at a")
+    assert rows["c"].endswith("  waits for the halt at a")
+    assert (table.count(OPEN), table.count("fix")) == (1, 1)
+    assert site.run("status", "b", "c").count(f"{OPEN}: fix or revert") == 1
+    assert f"{OPEN}: fix or revert" in site.run("status", "b").splitlines()[1]
+    assert site.run("status", "--output", "csv").count(OPEN) == 3
 
 
 def test_the_apply_that_is_offered_after_a_halt_keeps_the_waves_and_the_soak(tmp_path):
@@ -69,7 +86,7 @@ def test_a_refused_apply_offers_a_rollout_that_goes_on_after_a_false_alarm(site)
 def test_the_status_shows_a_halt_at_once_and_after_an_edit(tmp_path):
     site = halted_site(tmp_path / "site", has_record=True)
     site.edit("site.yml", "volume=bad", "volume=5")
-    assert site.run("status").count(OPEN) == 3
+    assert site.run("status").count(OPEN) == 1
     output = site.run("check", "site.yml", "--save", "r.json", code=1)
     assert offer(output) == ["apply", "--reviewed", "r.json", *FLAGS]
     site.run(*offer(output))
@@ -79,7 +96,7 @@ def test_the_status_shows_a_halt_at_once_and_after_an_edit(tmp_path):
 def test_a_repaired_machine_shows_its_halt_in_the_status_and_in_watch(site):
     site.edit("site.yml", "volume=bad", "volume=4")
     assert OPEN in site.apply()
-    assert site.run("status").count(OPEN) == 3
+    assert site.run("status").count(OPEN) == 1
     a, b, _ = json.loads(site.run("watch", "--output", "json", code=4))["targets"]
     assert OPEN in a["problems"][0]["detail"]
     assert b["problems"] == []
@@ -90,7 +107,7 @@ def test_a_repaired_machine_shows_its_halt_in_the_status_and_in_watch(site):
 def test_a_check_of_other_tags_leaves_the_halt_in_the_status(site):
     site.run("check", "site.yml", code=1)
     site.run("check", "site.yml", "--tags", "page")
-    assert site.run("status").count(OPEN) == 3
+    assert site.run("status").count(OPEN) == 1
 
 
 @pytest.mark.tier("full")
@@ -105,7 +122,7 @@ def test_watch_names_the_halt_instead_of_other_drift(site):
     _, b, _ = json.loads(site.run("watch", "--output", "json", code=1))["targets"]
     assert (b["status"], b["state"]) == ("drift", "pending")
     assert f"{OPEN}: fix or revert the change" in b["problems"][0]["detail"]
-    assert site.run("status").count(f"{OPEN}: fix or revert the change") == 3
+    assert site.run("status").count(f"{OPEN}: fix or revert the change") == 1
 
 
 @pytest.mark.tier("full")
@@ -196,7 +213,7 @@ def test_nobody_is_told_to_fix_a_machine_that_is_healthy_again(site):
     assert "To close the halt, apply with" in site.run("check", "site.yml", "--output", "markdown")
     table = site.run("status")
     assert f"{OPEN}: apply in waves to close the halt" in table
-    assert table.count("fix or revert the change if a is unhealthy") == 2
+    assert "fix or revert" not in table
     site.apply(*FLAGS)
     assert "**The halt is now closed at** a" in site.run("replay", "--output", "markdown")
 
