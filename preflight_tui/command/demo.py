@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from preflight.request import Request
 
 HELP_FLAGS = ("--probe", "--probe-mode", "--no-ui", "--theme", "--ascii", "--debug", "--help")
-_SCENARIOS = (  # importing them would slow the start
+SCENARIOS = (  # importing them would slow the start
     "green, running, failures, stopping, killed, finished-first, lost, plugins, no-plugins, "
     "hostile, fleet, wire, review"
 )
@@ -28,7 +28,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         nargs="?",
         default="",
         metavar="SCENARIO",
-        help=f"play a recorded run instead: {_SCENARIOS}",
+        help=f"play a recorded run instead: {SCENARIOS}",
     )
     parser.add_argument(
         "--probe",

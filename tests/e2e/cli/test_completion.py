@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import pty
+import select
 import shutil
 import subprocess
 import time
@@ -16,6 +17,12 @@ from tests.support.powershell_rules import problems
 from tests.support.waiting import TIMEOUT_S
 
 HOSTS = "inventory: {groups: {upstairs: }, hosts: [{name: lobby, address: 127.0.0.1}]}\n"
+SITE = """
+tasks:
+  - {debug: {msg: a}, tags: [web, page]}
+  - {module: screens, tags: [wall]}
+  - {uses: "https://127.0.0.1:1/absent.git@v1"}
+"""
 
 
 @pytest.fixture
@@ -24,6 +31,9 @@ def folder(tmp_path: Path) -> Path:
     (tmp_path / "plugins").mkdir()
     (tmp_path / "plugins/preflight-plugin-screens").touch(0o755)
     (tmp_path / "home").mkdir()
+    (tmp_path / "site.yml").write_text(SITE)
+    (tmp_path / "playbooks").mkdir()
+    (tmp_path / "playbooks/my $(id).yml").write_text("tasks: [{debug: {msg: a}, tags: [wifi]}]")
     return tmp_path
 
 
@@ -49,7 +59,22 @@ def shell_env(folder: Path) -> dict[str, str]:
         (["secret", "encrypt", "--from-s"], ["--from-stdin"]),
         (["plugin", "info", "s"], ["screens"]),
         (["plugin", "replay", "trace", "--plugin", ""], ["screens"]),
-        (["apply", "play"], []),
+        (["apply", "si"], ["site.yml"]),
+        (["apply", "playbooks/my\\ "], [r"playbooks/my\ \$\(id\).yml"]),
+        (["apply", "../"], []),
+        (["apply", "site.yml", "--tags", "w"], ["wall", "web"]),
+        (["apply", "--skip-tags", "page,w"], ["page,wall", "page,web", "page,wifi"]),
+        (["apply", "--ignore-warning", "lob"], []),
+        (["apply", "--ignore-warning", "plaintext_p"], ["plaintext_password"]),
+        (["apply", "--waves", "1,"], ["1,lobby", "1,upstairs", "1,rest"]),
+        (["retry", "--only", ""], ["lobby"]),
+        (["status", "l"], ["lobby"]),
+        (["help", "rollo"], ["rollouts", "rollout_stopped"]),
+        (["changes", "rollo"], []),
+        (["demo", "gr"], ["green"]),
+        (["completion", "--"], ["--help", "--debug"]),
+        (["exec", "-t", "lobby", "--", "ls", "--"], []),
+        (["exec", "--", "ls", "-t", ""], []),
         (["no-such", "x"], []),
     ],
 )
@@ -57,6 +82,18 @@ def test_candidates(folder: Path, argv: list[str], candidates: list[str]) -> Non
     result = preflight(folder, "completion", "bash", "--for", *argv)
     assert [line.split("\t")[0] for line in result.out.splitlines()] == candidates
     assert (result.code, result.err) == (0, "")
+
+
+def test_powershell_gets_a_path_with_spaces_in_quotes(folder: Path) -> None:
+    result = preflight(folder, "completion", "powershell", "--for", "apply", "_playb")
+    assert result.out == "'playbooks/my $(id).yml'\tplaybook\n"
+
+
+def test_tags_are_completed_without_starting_a_plugin(folder: Path) -> None:
+    (folder / "plugins/preflight-plugin-screens").write_text(f"#!/bin/sh\ntouch {folder}/started")
+    result = preflight(folder, "completion", "bash", "--for", "check", "site.yml", "--tags", "wa")
+    assert result.out == "wall\ttag\n"
+    assert not (folder / "started").exists()
 
 
 def test_invalid_inventory_completes_nothing(folder: Path) -> None:
@@ -72,17 +109,23 @@ def test_bash(folder: Path) -> None:
         _preflight preflight; echo "${COMPREPLY[@]}"
         COMP_WORDS=(preflight apply -t ''); COMP_CWORD=3
         _preflight preflight; echo "${COMPREPLY[@]}"
+        COMP_WORDS=(preflight completion --); COMP_CWORD=2
+        _preflight preflight; echo "${COMPREPLY[@]}"
+        COMP_WORDS=(preflight apply playb); COMP_CWORD=2
+        _preflight preflight; eval "ls ${COMPREPLY[0]}"
     """
     result = subprocess.run(
         ["bash", "-c", script], cwd=folder, env=shell_env(folder), capture_output=True, check=False
     )
-    assert (result.stdout, result.stderr) == (b"text\nlobby upstairs\n", b"")
+    lines = [b"text", b"lobby upstairs", b"--help --debug", b"playbooks/my $(id).yml"]
+    assert (result.stdout.splitlines(), result.stderr) == (lines, b"")
 
 
 @pytest.mark.skipif(not shutil.which("fish"), reason="fish is not installed")
 def test_fish(folder: Path) -> None:
     (folder / "play.yml").touch()
-    lines = ["preflight app", "preflight apply -t ", "preflight apply pla"]
+    lines = ["preflight app", "preflight apply -t ", "preflight apply play."]
+    lines += ["preflight completion --", "preflight apply site.yml --tags p"]
     script = "preflight completion fish | source\n" + "".join(
         f"complete -C '{line}'\n" for line in lines
     )
@@ -95,7 +138,8 @@ def test_fish(folder: Path) -> None:
         check=False,
     )
     candidates = [line.split("\t")[0] for line in result.stdout.splitlines()]
-    assert (candidates, result.stderr) == (["apply", "lobby", "upstairs", "play.yml"], "")
+    expected = ["apply", "lobby", "upstairs", "play.yml", "--debug", "--help", "page"]
+    assert (candidates, result.stderr) == (expected, "")
 
 
 @pytest.mark.tier("full")
@@ -119,7 +163,8 @@ def test_zsh(folder: Path) -> None:
         deadline = time.monotonic() + TIMEOUT_S
         while word not in seen:
             assert time.monotonic() < deadline, seen
-            seen += os.read(master, 4096).decode(errors="replace")
+            if select.select([master], [], [], 1)[0]:
+                seen += os.read(master, 4096).decode(errors="replace")
 
     try:
         os.write(
@@ -130,8 +175,12 @@ def test_zsh(folder: Path) -> None:
         until("ready\r\n")
         os.write(master, b"preflight inventory show lob\t")
         until("lobby ")
-        os.write(master, b"\x15preflight apply pla\t")
+        os.write(master, b"\x15preflight apply play.\t")
         until("play.yml ")
+        os.write(master, b"\x15preflight apply playb\t")
+        until(r"my\ \$\(id\).yml ")
+        os.write(master, b"\x15preflight apply site.yml --tags pa\t")
+        until("page ")
     finally:
         shell.kill()
         shell.wait()
