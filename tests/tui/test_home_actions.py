@@ -163,9 +163,7 @@ async def test_a_confirmation_names_hidden_marks_and_other_runs(museum, keys):
     async with open_app(museum) as ui:
         await ui.press("F", *"sign", "enter", *keys)
         await ui.sees("hidden by the filter: lobby-01.", "Another run is working on signage-04.")
-        assert ("In 2 waves of 1, 1; each must stay healthy for 02:00" in ui.text) == (
-            keys[0] == "A"
-        )
+        assert ("In waves of 1, " in ui.text) == (keys[0] == "A")
 
 
 async def test_a_waiting_rollout_is_announced_and_opened_first(museum):

@@ -251,6 +251,18 @@ async def test_confirmation_names_the_waves(options):
         await console.sees("Apply them", "2 waves of 1, 199; each must stay healthy for 02:00")
 
 
+async def test_the_waves_of_the_confirmation_count_only_the_machines_that_change(options):
+    names = [*TARGETS, *(f"up-to-date-{number}" for number in range(400))]
+    waves = [
+        PlannedWave(name="1", kind="size", size=1, targets=names[:1]),
+        PlannedWave(name="25%", kind="size", size=150, targets=names[1:151]),
+        PlannedWave(name="rest", kind="rest", targets=names[151:]),
+    ]
+    lines = check_lines(rollout_of_apply=RolloutPlan(waves=waves))
+    async with open_console(lines, options=options, keys=("a", "enter")) as console:
+        await console.sees("Apply them", "3 waves of 1, 50, 149;")
+
+
 async def test_confirmation_names_another_run_on_the_same_targets(options, tmp_path, monkeypatch):
     other = RunStarted(mode="apply", playbook="", path="", targets=["kiosk007", "x"], version="")
     (create_run_folder(tmp_path, "other") / RECORD_NAME).write_bytes(encode(other))

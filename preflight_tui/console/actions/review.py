@@ -81,7 +81,10 @@ def ask(app: Console) -> None:
     lines += halt_notes
     run = app.store.grid.run
     if not waves and run is not None and run.rollout_of_apply is not None:
-        lines += [[], *([(text, "")] for text in plan_sentences(run.rollout_of_apply))]
+        from preflight.run.rollout.waves import narrowed  # slow import
+
+        plan = narrowed(run.rollout_of_apply, [t for t in run.targets if review.approved.get(t)])
+        lines += [[], *([(text, "")] for text in plan_sentences(plan, has_health=bool(checks)))]
     others = without_released(find_active_runs(project, review.approved, dry_run=False))
     if busy := sorted({target for other in others for target in other.targets}):
         lines.append(

@@ -11,7 +11,7 @@ from typing import Literal, TypeAlias
 
 from preflight.errors import ConfigError
 from preflight.history.target_history import playbook_name
-from preflight.project.rollout import RolloutOptions
+from preflight.project.rollout import REST, RolloutOptions, parse_waves
 from preflight.records.run_folders import runs_folder
 from preflight.request import load_request
 from preflight.run.rollout.planning import plan_waves
@@ -26,7 +26,7 @@ from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.rollout.halts import halt_lines, noted_rollout
-from preflight_tui.views.rollout.waves import describe_plan
+from preflight_tui.views.rollout.waves import describe_entries
 from preflight_tui.views.text.cells import fit_width
 from preflight_tui.views.text.command_line import rollout_flags
 from preflight_tui.views.text.parts import Parts
@@ -140,7 +140,8 @@ def _waves_line(
     except ConfigError as exc:
         return [[(one_line(str(exc)), "error")]]
     if plan is not None and not is_all_at_once(plan):
-        return [[(f"In {describe_plan(plan)}.", "")]]
+        entries = parse_waves(REST if options.waves is None else options.waves)
+        return [[(f"In {describe_entries(plan, entries)}.", "")]]
     return [[("All at once, without waves.", "")]] if len(names) > 1 else []
 
 

@@ -148,7 +148,7 @@ class Waves:
         if self.plan is None or self.is_looking:
             return f"checking {pluralize(len(self.wave_of), 'target')}"
         if (planned := self.planned) is None:
-            return describe_plan(self.plan)
+            return describe_entries(self.plan, [wave.name for wave in self.plan.waves])
         count = sum(len(wave.targets) for wave in planned.waves)
         text = "nothing to change"
         if count:
@@ -335,20 +335,27 @@ class Waves:
         return target in self.after and self.after[target].verdict == "unhealthy"
 
 
-def describe_plan(plan: RolloutPlan) -> str:
-    """Return the sizes of the waves and the rules between them."""
-    sizes = [str(len(wave.targets) or wave.size) for wave in plan.waves]
-    return f"{pluralize(len(sizes), 'wave')} of {list_names(sizes)}; {_describe_rules(plan)}"
+def describe_entries(plan: RolloutPlan, entries: Sequence[str]) -> str:
+    """Describe the waves as they were written, while it is unknown which machines need a change."""
+    waves = f"waves of {list_names(entries)}" if len(plan.waves) > 1 else "one wave"
+    return f"{waves}; {_describe_rules(plan)}"
 
 
-def plan_sentences(plan: RolloutPlan) -> list[str]:
+def _describe_sizes(plan: RolloutPlan, has_health: bool) -> str:
+    sizes = [str(len(wave.targets)) for wave in plan.waves]
+    unhealthy = ", but unhealthy machines go last" if has_health and len(sizes) > 1 else ""
+    waves = f"{pluralize(len(sizes), 'wave')} of {list_names(sizes)}"
+    return f"{waves}{unhealthy}; {_describe_rules(plan)}"
+
+
+def plan_sentences(plan: RolloutPlan, *, has_health: bool) -> list[str]:
     """Describe a plan beside a count of changes, which may not include the resumed machines."""
     if len(plan.waves) < 2 or plan.waves[0].kind != "resumed":
-        return [f"In {describe_plan(plan)}."]
+        return [f"In {_describe_sizes(plan, has_health)}."]
     resumed, *others = plan.waves
     return [
         f"First {list_names(resumed.targets)}, which an earlier rollout changed.",
-        f"Then {describe_plan(replace(plan, waves=others))}.",
+        f"Then {_describe_sizes(replace(plan, waves=others), has_health)}.",
     ]
 
 

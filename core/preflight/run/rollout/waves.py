@@ -71,6 +71,10 @@ class WaveFormer:
         names = [member.name for member in queue if not member.is_unhealthy_or_unknown]
         if not names or self._is_all_at_once:
             names = [m.name for m in sorted(queue, key=_how_broken)]
+        return self.next_wave_of(names)
+
+    def next_wave_of(self, names: Sequence[str]) -> PlannedWave:
+        """Use up the first entry that has one of ``names``, which must not be empty."""
         for entry in self._entries:
             if (wave := self._fill(entry, names)).targets:
                 self._entries.remove(entry)
@@ -94,3 +98,14 @@ class WaveFormer:
         groups = (each for each in self._entries if each.kind == "group")
         grouped = [name for group in groups for name in self._fill(group, names).targets]
         return replace(wave, targets=[*wave.targets, *grouped][: wave.size])
+
+
+def narrowed(plan: RolloutPlan, to_change: Sequence[str]) -> RolloutPlan:
+    """Return the waves as they will be if only these targets need a change, and all are healthy."""
+    waves = [wave for wave in plan.waves if wave.kind == "resumed"]
+    taken = {name for wave in waves for name in wave.targets}
+    former = WaveFormer(plan, len(taken.union(to_change)))
+    while to_change := [name for name in to_change if name not in taken]:
+        waves.append(former.next_wave_of(to_change))
+        taken = set(waves[-1].targets)
+    return replace(plan, waves=waves)
