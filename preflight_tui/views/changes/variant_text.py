@@ -1,8 +1,9 @@
 """Say how machines depart from a task's usual change, for the report, Markdown and the review.
 
 ``variants.py`` defines facts and variants, and makes the :class:`Comparison` that this file words.
-The *usual* change is the one that most machines have. Each other variant is listed with the facts
-that it has in addition (``with``), and the usual facts that it is missing (``without``).
+The *usual* change is the one that most machines have. Each other variant is listed with its own
+change. If that is long, it is listed with only the facts that it has in addition (``with``), and
+the usual facts that it is missing (``without``).
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from preflight_tui.views.text.wording import join_names, pluralize
 _EDIT_STYLES = {"+": "ok", "-": "error"}
 _PLACE_CHARS = 20
 _MIN_CHARS = 34
+_MAX_OWN_LINES = 6  # in a longer diff, the odd line would have to be searched for
 _NEARBY = 8  # facts with which a long one is compared, to cut it where it differs
 
 # The sort key that keeps the lines about one file together. See ``_section``.
@@ -65,13 +67,16 @@ def own_values_note(comparison: Comparison) -> str:
 
 
 def exception_lines(comparison: Comparison, room: Room) -> list[Parts]:
-    """Name the machines that differ, each with what it has and lacks beside the usual change."""
+    """Name the machines that differ, each with its own change or with how that departs."""
     others = comparison.others if room.with_own_values else comparison.exceptions
     count = min(len(others), room.variants)
     lines: list[Parts] = []
     for variant in others[:count]:
         lines.append([(f"{who_differs(variant.machines, room.names)}:", "warning")])
-        lines += departure_lines(comparison, variant, room)
+        if is_shown_whole(variant, room):
+            lines += _own_lines(variant, room)
+        else:
+            lines += departure_lines(comparison, variant, room)
     if rest := others[count:]:
         machines = [machine for variant in rest for machine in variant.machines]
         text = who_differs(machines, room.names) + (" too" if count else "")
@@ -102,6 +107,25 @@ def deletion_total(task: UserTask, max_names: int) -> str:
 def who_differs(machines: Sequence[str], max_names: int) -> str:
     verb = "differs" if len(machines) == 1 else "differ"
     return f"{plain(join_names(machines, max_names))} {verb}"
+
+
+def is_shown_whole(variant: Variant, room: Room) -> bool:
+    """Return whether a variant's change is short, and fits into the room for its departures."""
+    return len(variant.facts) <= min(_MAX_OWN_LINES, 2 * room.facts)
+
+
+def _own_lines(variant: Variant, room: Room) -> list[Parts]:
+    """List a variant's whole change. What the usual change has too is dimmed."""
+    steps = {group.task: group.own_name for group in variant.sample}
+    nearby = [fact.text for fact in variant.missing[:_NEARBY]]
+    lines: list[Parts] = []
+    for fact in sorted(variant.facts, key=lambda fact: fact.kind != "deletion"):
+        place = steps[fact.step] if len(steps) > 1 and not fact.path else ""
+        parts = _fact(fact, place, nearby, variant.lacks, room.chars)
+        if fact not in variant.extra or fact in variant.own_values:
+            parts = [(text, "muted") for text, _ in parts]
+        lines.append([("  ", ""), *parts])
+    return lines
 
 
 def departure_lines(comparison: Comparison, variant: Variant, room: Room) -> list[Parts]:

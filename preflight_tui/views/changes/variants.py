@@ -85,6 +85,8 @@ class Variant(NamedTuple):
     """The words that most machines have and it lacks, in lines that differ on most machines."""
     own_values: frozenset[Fact] = frozenset()
     """Those of ``extra`` and ``missing`` in which all machines differ, so they tell nothing."""
+    facts: Sequence[Fact] = ()
+    """The whole change of its first machine. The usual variant does not have it."""
 
     @property
     def sample(self) -> list[Difference]:
@@ -272,6 +274,7 @@ class _Norm:
         return variant._replace(
             extra=extra,
             missing=missing,
+            facts=facts[machine],
             stands_out=self.weights[machine] > 0,
             lacks=sorted(self._oddities[machine].lacks),
         )

@@ -36,6 +36,7 @@ from preflight_tui.views.changes.variant_text import (
     Room,
     departure_lines,
     exception_lines,
+    is_shown_whole,
     own_values_note,
     sample_note,
     who_differs,
@@ -178,8 +179,8 @@ def detail(
     # A variant: how it differs from the usual change, and then the diff on its first machine.
     if entry.comparison and entry.variant:
         if entry.variant is not entry.comparison.usual:
-            lines += exception_lines(entry.comparison._replace(others=[entry.variant]), _ROOM)
-            lines.append([])
+            how = exception_lines(entry.comparison._replace(others=[entry.variant]), _ROOM)
+            lines += how[:1] if is_shown_whole(entry.variant, _ROOM) else [*how, []]
         return lines + detail(
             entry, comparer, entry.variant.machines[0], whole_digests=whole_digests
         )

@@ -128,8 +128,8 @@ def test_every_form_names_the_odd_machine_and_shows_how_it_differs(fault):
                 assert not said_to_differ(text), text
             else:
                 assert said_to_differ(text) == {odd}, text
-                how = re.findall(r"^ +with(?:out)? .*", text.partition(f"{odd} differs:")[2], re.M)
-                assert FAULTS[fault] in "\n".join(how), text
+                how = departures(text)
+                assert " ".join(FAULTS[fault].split()) in "\n".join(how), text
 
 
 @pytest.mark.parametrize("fault", FILE_FAULTS | COMMAND_FAULTS)
@@ -139,8 +139,8 @@ def test_every_form_singles_out_the_odd_machine_if_each_has_values_of_its_own(fa
         for form in FORMS:
             text = form(run)
             assert re.findall(r"(\S+) differs:", text) == [odd], text
-            how = re.findall(r"^ +with(?:out)? .*", text.partition(f"{odd} differs:")[2], re.M)
-            assert FAULTS[fault] in "\n".join(how), text
+            how = departures(text)
+            assert " ".join(FAULTS[fault].split()) in "\n".join(how), text
 
 
 def test_machines_that_differ_only_by_name_address_or_folder_are_one_group():
@@ -243,7 +243,7 @@ def test_a_value_of_each_machine_does_not_hide_the_odd_one(template, values, old
     for form in FORMS:
         text = form(templated(template, values, old=old))
         assert re.findall(r"(\S+) differs:", text) == ["k07"], text
-        assert re.search(rf"^ +with +\+.*{re.escape(values[1])}", text, re.M), text
+        assert any(re.match(rf"(with )?\+.*{re.escape(values[1])}", x) for x in departures(text))
 
 
 @pytest.mark.parametrize("form", FORMS)
@@ -258,7 +258,9 @@ def test_the_odd_machine_comes_first_if_rooms_are_shared_or_resemble_each_other(
 
 
 def departures(text):
-    return [" ".join(line.split()) for line in re.findall(r"^ +with(?:out)? .*", text, re.M)]
+    """Return the lines below the names of the machines that differ."""
+    blocks = re.findall(r"^( *)\S.* differs?:\n((?:\1 +\S.*\n?)+)", text, re.M)
+    return [" ".join(line.split()) for _, block in blocks for line in block.splitlines()]
 
 
 def checked(changes):
@@ -310,6 +312,12 @@ def test_only_the_odd_lines_are_shown_each_beside_the_usual_one(form):
 
 
 @pytest.mark.parametrize("form", FORMS)
+def test_a_short_diff_of_an_odd_machine_is_shown_whole(form):
+    contents = dict.fromkeys(FLEET[:5], "volume=6") | {"gems": "mode=x"}
+    assert departures(form(written(contents))) == ["/ini changed", "-old", "+mode=x"]
+
+
+@pytest.mark.parametrize("form", FORMS)
 def test_two_machines_that_share_a_mistake_are_not_taken_for_the_usual_ones(form):
     contents = {f"k{number}": f"url=live/{room}" for number, room in enumerate(ROOMS[:7])}
     assert "a, b differ:" in form(written(contents | dict.fromkeys("ab", "url=test/hall")))
@@ -323,10 +331,11 @@ def test_nothing_is_claimed_about_the_lines_of_a_hidden_diff(form):
         Change.of("/ini", "mode", before="0644", after="0600"),
     ]
     assert departures(form(checked(changes))) == [
-        "with ini: hidden content (not compared)",
-        "with /ini (mode) changed",
-        "with -0644",
-        "with +0600",
+        "/ini changed",
+        "hidden content (not compared)",
+        "/ini (mode) changed",
+        "-0644",
+        "+0600",
     ]
 
 
@@ -364,8 +373,9 @@ def test_size_of_a_film_has_no_sign(form):
 
     changes = {name: film(12) for name in FLEET[:5]} | {"gems": film(20)}
     assert departures(form(checked(changes))) == [
-        "with old content: 20 bytes",
-        "without old content: 12 bytes",
+        "/a.mp4 changed",
+        "old content: 20 bytes",
+        "new content: 30 bytes, sha256 ab",
     ]
 
 
@@ -375,8 +385,10 @@ def test_hidden_content_in_another_folder_is_not_both_there_and_missing(form):
         return [Change(path=f"/home/{user}/ini", after="(new content hidden)")]
 
     changes = {name: secret("kiosk") for name in FLEET[:3]} | {"gems": secret("sign")}
-    lacking = [line for line in departures(form(checked(changes))) if line.startswith("without")]
-    assert lacking == ["without /home/kiosk/ini new"]
+    assert departures(form(checked(changes))) == [
+        "/home/sign/ini new",
+        "hidden content (not compared)",
+    ]
 
 
 @pytest.mark.parametrize("form", FORMS)
@@ -409,7 +421,8 @@ def test_a_deletion_comes_before_any_number_of_other_differences(form):
         changes += [Change(path="/films/intro.mp4", before="9 bytes")] * (number == 44)
         events.append(finished(name, changes=changes))
     text = form(whole_run(FLEET[:45], events))
-    assert re.search(r"kiosk-044 differs:\n +with +/films/intro.mp4  removed", text), text
+    assert re.findall(r"(\S+) differs?:", text)[0] == "kiosk-044", text
+    assert departures(text)[0] == "/films/intro.mp4 removed", text
 
 
 @pytest.mark.parametrize("form", FORMS)

@@ -114,13 +114,12 @@ def test_after_a_timeout_the_next_command_has_more_time():
 
 def test_the_commonest_diff_is_shown_and_then_how_the_others_differ():
     events = [changed("a", None), changed("b", "new\n"), changed("c", "new\n")]
-    assert report(collect(list("abc"), events))[1:8] == [
+    assert report(collect(list("abc"), events))[1:7] == [
         "    /page  changed  (on b, c)",
         "    -old",
         "    +new",
         "    a differs:",
-        "      with    /page  removed",
-        "      without /page  changed",
+        "      /page  removed",
         "    1 deletion in all, on a",
     ]
 
