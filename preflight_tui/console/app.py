@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
@@ -284,7 +284,20 @@ class ConsoleApp(RunConsole):
             return []
         from preflight_tui.console.home.jump import project_commands
 
-        return await project_commands(self.home)
+        reports = [
+            Command(f"report: {title}", partial(self._show_report, title))
+            for title in reversed(self.jobs.reports)
+        ]
+        return [*reports, *await project_commands(self.home)]
+
+    def _show_report(self, title: str) -> None:
+        self.push_screen(self.jobs.reports[title]())
+
+    async def action_machine_menu(self) -> None:
+        """Open the menu of the marked or selected machines of the run."""
+        from preflight_tui.console.home.run_menu import open_run_menu  # slow import
+
+        await open_run_menu(self, lambda: self.home)
 
     def action_interrupt(self) -> None:
         """Handle Ctrl-C: stop background work, or else quit or cancel the displayed run."""

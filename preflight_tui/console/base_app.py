@@ -22,6 +22,7 @@ from preflight_tui.console.keys.user_keys import UserKeys
 from preflight_tui.console.line_filters import CombinedFilter
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.hints import press_clicked, toast_markup
+from preflight_tui.console.screens.dialogs import Dialog
 from preflight_tui.console.textual_adapter import AppAdapter
 from preflight_tui.console.theme import (
     DARK_PALETTE,
@@ -183,7 +184,13 @@ class BaseApp(AppAdapter):
         if self.key_queue.admit(event):
             if isinstance(event, events.Key):
                 self._dismiss_toasts()
-            await super().on_event(event)
+            if not self._is_ignored(event):
+                await super().on_event(event)
+
+    def _is_ignored(self, event: events.Event) -> bool:
+        if not isinstance(event, events.InputEvent) or event.is_forwarded or not self.screen_stack:
+            return False
+        return isinstance(self.screen, Dialog) and self.screen.ignores(event)
 
     def on_click(self, event: events.Click) -> None:
         press_clicked(console(self.screen), event)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import AsyncGenerator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
@@ -15,6 +16,7 @@ from preflight_tui.console.feed.feeds import MemoryFeed
 from preflight_tui.console.feed.source import RunSource
 from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.user_keys import UserKeys
+from preflight_tui.console.screens.dialogs import Dialog
 from preflight_tui.demo.scenes import SCENES
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
@@ -86,6 +88,9 @@ class Console:
         except TimeoutError:
             missing = [text for text in texts if text not in self.text]
             pytest.fail(f"{missing} not on the screen:\n{self.text}")
+        if isinstance(self.app.screen, Dialog):  # who has read it has also paused
+            await self.pilot.pause()
+            self.app.screen.stray_until = -math.inf
 
     async def push(self, lines: list[bytes]) -> None:
         """Send more events and wait until they are displayed."""

@@ -13,11 +13,13 @@ import struct
 import subprocess
 import sys
 import termios
+import time
 from collections.abc import Generator, Mapping
 from fcntl import ioctl
 from functools import partial
 from pathlib import Path
 
+from preflight_tui.console.screens.dialogs import PAUSE_S
 from tests.support.waiting import wait_until
 
 until = partial(wait_until, poll_s=0.025)  # each poll makes tmux copy the screen
@@ -189,6 +191,11 @@ class Tmux:
             lambda: all(text in self.text for text in texts),
             lambda: f"{[text for text in texts if text not in self.text]} not in\n{self.text}",
         )
+
+    def reads(self, *texts: str) -> None:
+        """Wait for a dialog that opens by itself, and make the pause that it demands."""
+        self.sees(*texts)
+        time.sleep(2 * PAUSE_S)
 
     def press_for_toast(self, key: str, *texts: str) -> None:
         """Press a key and wait for its toast. Repeat if the toast expired during a stall."""

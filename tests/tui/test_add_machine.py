@@ -84,6 +84,16 @@ async def test_nothing_is_stored_if_the_key_is_not_trusted(servers, known_hosts)
     assert Path("preflight.yml").read_text() == CONFIG
 
 
+async def test_a_key_that_was_meant_for_the_list_does_not_trust_a_host_key(servers, known_hosts):
+    async with submitted(servers.get()) as ui:
+        ui.app.monotonic = lambda: 0.0
+        await ui.until(lambda: "Trust this key" in ui.text)
+        await ui.press("y", "down", "enter")
+        await ui.click("Trust this key")
+        assert "Trust this key" in ui.text
+    assert not known_hosts.exists()
+
+
 async def test_a_changed_key_is_not_offered_for_trust(servers, known_hosts, tmp_path):
     server = servers.get()
     other = new_key(tmp_path / "other").export_public_key().decode()
@@ -137,6 +147,10 @@ async def test_a_refresh_shows_a_stored_key_even_if_the_login_fails(servers, kno
         await ui.sees("needs the login password")
         await ui.until(lambda: ui.app.monotonic() > ui.app.screen.ignores_until)
         await ui.press("escape")
+        await ui.sees("Saved 1 new host key")
+        await ui.press("2")
+        await ui.sees("Playbooks (")
+        await ui.press(":", *"report", "enter")
         await ui.sees("New host keys", fingerprint(server, tmp_path))
     assert known_hosts.exists()
 

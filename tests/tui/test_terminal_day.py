@@ -81,7 +81,9 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
             terminal.keys("-l", value)
             terminal.sees(value[-8:])
         step("C-s", ["Connect "], "New host key", "SHA256:")
+        terminal.reads()
         step("y", ["Trust this key"], "kiosk is ready")
+        terminal.reads()
         step("y", ["▸ a or y"], "Added kiosk")  # already selected
         step("Space", ["␣ mark"], "1 marked")
         step("c", ["c check"], "CHECK", "FINISHED")

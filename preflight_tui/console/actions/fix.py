@@ -19,7 +19,7 @@ from preflight_tui.console.actions.task_source import open_editor, source_warnin
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.interface import Console, display_path
 from preflight_tui.console.keys.table import key_name
-from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, open_unasked
 from preflight_tui.views.changes.diff import diff_lines
 from preflight_tui.views.run_screens.task_params import own_source_of
 from preflight_tui.views.text.parts import Parts, clickable
@@ -99,13 +99,15 @@ class _Fix:
         if changes:
             lines = [*self._fitted(diff_lines(changes)[:-1]), *notes]
             title = "Continue with this edit?"
-            FixDialog(title, lines, *answers, again, recommended=True).open(app)
+            FixDialog(title, lines, *answers, again, recommended=True).unasked().open(app)
             return
         text = f"{plain(display_path(self._source.file))} is as it was before you opened it."
         if self._was_edited_earlier:
             text += " It has an earlier edit, which this run did not have."
         lines: list[Parts] = [[(text, "")], *notes]
-        FixDialog("Nothing was changed", lines, again, *answers, recommended=True).open(app)
+        FixDialog("Nothing was changed", lines, again, *answers, recommended=True).unasked().open(
+            app
+        )
 
     def _notify(self, changes: list[Change]) -> None:
         """Say what became of an edit that the run cannot take up now."""
@@ -127,7 +129,8 @@ class _Fix:
             if file.endswith((".yml", ".yaml")) and Path(file).is_file()
         )
         place = next(places, self._source)
-        self._offer_to_edit("The run did not start", failure.output, place)
+        title = "The run did not start"
+        open_unasked(self._app, lambda: self._offer_to_edit(title, failure.output, place))
 
     def _edit_again(self, action: Callable[[], None]) -> Answer:
         # The dialog has to be gone before the editor takes the terminal.

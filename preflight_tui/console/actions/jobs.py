@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -15,17 +15,21 @@ from preflight_tui.console.actions.sudo import SudoAnswers
 from preflight_tui.console.engine_process import Child, ChildExit
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
-from preflight_tui.console.screens.dialogs import Prompt, TextDialog
+from preflight_tui.console.screens.dialogs import Prompt, Report, where_reports_are
 from preflight_tui.views.text.cells import abbreviate
 from preflight_tui.views.text.console_advice import for_console
 from preflight_tui.views.text.parts import Parts, clickable
 from preflight_tui.views.text.sanitize import plain, plain_output
+from preflight_tui.views.text.wording import pluralize
 
 if TYPE_CHECKING:
     from preflight_tui.console.actions.store_sudo import SudoStore
 
 OnNotice = Callable[[str], None]
 """Receives a command's progress while it runs."""
+
+_NEW_KEYS = "New host keys"
+_NEW_KEYS_TOAST_S = 10
 
 
 def _ignore(_notice: str) -> None:
@@ -50,6 +54,9 @@ class Jobs:
         """The answers to secret prompts, held in memory for a run's review and retries."""
         self.activities: dict[str, str] = {}
         """A description of the work in progress, by worker group."""
+        self.reports: dict[str, Callable[[], Report]] = {}
+        """The latest report with each title, which the palette can open again."""
+        self._new_keys: list[Parts] = []
         self._engine: Child | None = None
         self.sudo = SudoAnswers(app, self._store_sudo_password)
 
@@ -115,7 +122,20 @@ class Jobs:
         if failure.code != EXIT_CANCELLED:
             output = failure.output.strip() or f"the command exited with status {failure.code}"
             lines: list[Parts] = [[(plain_output(line), "")] for line in output.splitlines()]
-            self._app.push_screen(TextDialog(title, lines))
+            self.show_report(title, lines)
+
+    def show_report(self, title: str, lines: list[Parts], *, indent: int = 0) -> None:
+        """Show the result of background work, and keep it for the palette."""
+        self.reports[title] = partial(Report, title, lines, indent=indent)
+        self._app.push_screen(self.reports[title]().unasked())
+
+    def announce_new_keys(self, messages: Sequence[str]) -> None:
+        """Say that host keys were saved, and keep their fingerprints for the palette."""
+        self._new_keys += [[(plain(message), "")] for message in messages]
+        self.reports[_NEW_KEYS] = partial(Report, _NEW_KEYS, self._new_keys)
+        text = f"Saved {pluralize(len(messages), 'new host key')}. A report has the fingerprints."
+        hint = where_reports_are(self._app)
+        self._app.toast([(text, "")], hint, severity="warning", timeout=_NEW_KEYS_TOAST_S)
 
     async def run_child(
         self,
@@ -144,8 +164,7 @@ class Jobs:
         finally:
             result = await _result_of(child, to_end=to_end)
             if child.new_keys and self._app.is_running:
-                lines: list[Parts] = [[(plain(message), "")] for message in child.new_keys]
-                self._app.push_screen(TextDialog("New host keys", lines))
+                self.announce_new_keys(child.new_keys)
         if isinstance(result, Path):
             self._engine = child
             return result
@@ -163,7 +182,7 @@ class Jobs:
         """Return the remembered answer, or prompt for it. Return ``None`` after Escape."""
         if question not in self.answers:
             label = abbreviate([plain(question).rstrip(": ")], self._app.size.width - 20)[0]
-            prompt = Prompt(label, "esc cancels", password=True)
+            prompt = Prompt(label, "esc cancels", password=True).unasked()
             if answer := await self._app.push_screen_wait(prompt):
                 self.answers[question] = answer
         return self.answers.get(question)

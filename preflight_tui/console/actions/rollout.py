@@ -80,7 +80,7 @@ def ask_if_due(app: Console) -> bool:
     if not (is_new and app.active) or app.screen.is_modal:
         return False
     app.seen_question = status.seq
-    Question(app).open(app)
+    Question(app).unasked().open(app)
     return True
 
 

@@ -12,7 +12,7 @@ from preflight.project.inventory.hosts import HOST_PREFIX
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook, implies_windows
 from preflight.project.root import project_folder
 from preflight.request import Request, load_request, withheld_names
-from preflight_tui.console.actions.targets import join_names, marked
+from preflight_tui.console.actions.targets import join_names, marked_or_selected
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.command_prompt import CommandPrompt, script_lines
@@ -24,15 +24,9 @@ from preflight_tui.views.text.sanitize import one_line, plain
 
 def ask(app: Console) -> None:
     """Prompt for a script to run on the marked or selected targets, then confirm it."""
-    rows = app.store.grid.rows
-    same_answer = app.subject_rows if app.store.answers is not None else ()
-    selected = [rows[row].target for row in same_answer or app.subject[:1] if 0 <= row < len(rows)]
-    targets = marked(app) or selected
     request = _request(app)
-    if not targets or request is None:
+    if request is None or not (targets := marked_or_selected(app)):
         return
-    if app.selection.follows_run:  # the next key is meant for the same target
-        app.move_cursor(app.cursor[0], None, pin=False)
 
     def submitted(script: str | None) -> None:
         if script and script.strip():

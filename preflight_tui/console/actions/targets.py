@@ -35,3 +35,13 @@ def join_names(names: list[str]) -> str:
 def marked(app: Console) -> list[str]:
     """Return the marked targets in run order."""
     return [row.target for row in app.store.grid.rows if row.target in app.marked]
+
+
+def marked_or_selected(app: Console) -> list[str]:
+    """Return the marked targets, or else the selected ones, on which the cursor then stays."""
+    rows = app.store.grid.rows
+    same_answer = app.subject_rows if app.store.answers is not None else ()
+    selected = [rows[row].target for row in same_answer or app.subject[:1] if 0 <= row < len(rows)]
+    if selected and app.selection.follows_run:  # the next key is meant for the same target
+        app.move_cursor(app.cursor[0], None, pin=False)
+    return marked(app) or selected

@@ -89,7 +89,7 @@ class _Dialogs:
             except (PreflightError, OSError) as exc:
                 lines: list[Parts] = [[(one_line(str(exc)), "error")]]
                 dialog = WideChoiceDialog("Not added", lines, decline=_BACK)
-                await self._app.push_screen_wait(dialog)
+                await self._app.push_screen_wait(dialog.unasked())
 
     def _problem_of(self, values: dict[str, str]) -> str:
         try:
@@ -102,7 +102,7 @@ class _Dialogs:
         self, title: str, lines: list[Parts], *answers: Answer, recommended: bool = False
     ) -> Answer:
         dialog = WideChoiceDialog(title, lines, *answers, decline=_BACK, recommended=recommended)
-        answer = await self._app.push_screen_wait(dialog)
+        answer = await self._app.push_screen_wait(dialog.unasked())
         if answer not in answers:
             raise _DeclinedError
         return answer
@@ -164,7 +164,7 @@ class _Dialogs:
         report.on_result = show
         diagnosis = asyncio.create_task(diagnose(report))
         try:
-            await self._app.push_screen(dialog, stop)
+            await self._app.push_screen(dialog.unasked(), stop)
             await asyncio.wait([diagnosis])
         finally:
             diagnosis.cancel()

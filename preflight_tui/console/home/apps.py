@@ -27,7 +27,7 @@ from preflight_tui.console.home.launch import cautions, describe_targets, scope_
 from preflight_tui.console.home.log_viewer import LiveLogViewer
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.target_tools import TOOLS
-from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
+from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt, open_unasked
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.status.apps import app_table
 from preflight_tui.views.text.parts import Parts
@@ -40,9 +40,14 @@ _OTHER_FILE = "other"
 
 
 def _after_asking(home: Session, names: Sequence[str], then: Callable[[], object]) -> None:
+    app = home.app
+    was_at_home = app.at_home
+
     async def ask() -> None:
-        if await home.ask_for_apps(names) and home.app.at_home:
-            home.app.call_later(then)
+        if not was_at_home:  # a run's screens do not list the jobs
+            app.notify(f"Asking {describe_targets(names)} for apps…")
+        if await home.ask_for_apps(names) and app.at_home == was_at_home:
+            app.call_later(open_unasked, app, then)
 
     if _ASKING in home.jobs.activities:
         home.jobs.say_busy("Machines are being asked for their apps.")

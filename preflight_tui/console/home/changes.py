@@ -14,7 +14,6 @@ from preflight.errors import EXIT_CANCELLED, ConfigError
 from preflight.history.changes.rows import Apply
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.keys.table import Key, bindings, by_id
-from preflight_tui.console.screens.dialogs import TextDialog
 from preflight_tui.views.changes.entries import Entry, group_changes
 from preflight_tui.views.changes.entry_table import EntryTable, entry_details
 from preflight_tui.views.changes.lookup import ChangeLists
@@ -207,7 +206,7 @@ class ChangesScreen(HomeScreen):
             output = result.output.strip().splitlines()
             lines: list[Parts] = [[(plain_output(line), "")] for line in output]
             title = "Some journals were not read" if result.code else "The journals were read"
-            home.app.push_screen(TextDialog(title, lines))
+            home.jobs.show_report(title, lines)
 
         home.jobs.start(_JOB, "reading the journals", refresh)
 

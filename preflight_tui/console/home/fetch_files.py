@@ -70,13 +70,14 @@ def _start(home: Session, names: Sequence[str], path: str, *flags: str) -> None:
             again = Answer(
                 "dialog.yes", "Fetch as root", lambda: _start(home, names, path, "--become")
             )
-            ChoiceDialog(title, lines, again).open(home.app)
+            ChoiceDialog(title, lines, again).unasked().open(home.app)
         elif not files:
-            home.app.push_screen(TextDialog(title, lines))
+            home.jobs.show_report(title, lines)
         elif len(lines) > _MAX_QUESTION_LINES:
-            home.app.push_screen(TextDialog(title, lines), lambda _: choose())
+            home.app.push_screen(TextDialog(title, lines).unasked(), lambda _: choose())
         else:
             answer = Answer("dialog.yes", "Open it" if len(files) == 1 else "Open one", choose)
-            ChoiceDialog(title, lines, answer, decline="Close", recommended=True).open(home.app)
+            dialog = ChoiceDialog(title, lines, answer, decline="Close", recommended=True)
+            dialog.unasked().open(home.app)
 
     home.jobs.start(_JOB, f"fetching from {subject}", fetch)

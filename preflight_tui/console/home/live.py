@@ -38,12 +38,11 @@ from preflight_tui.console.home.refresher import Refresher
 from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name
-from preflight_tui.console.screens.dialogs import TextDialog
 from preflight_tui.views.status.fleet import format_age
 from preflight_tui.views.status.verdict import overdue_since
 from preflight_tui.views.text.clock import parse_timestamp
 from preflight_tui.views.text.console_advice import for_console
-from preflight_tui.views.text.parts import Item, Parts, clickable
+from preflight_tui.views.text.parts import Item, clickable
 from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import pluralize
 
@@ -367,11 +366,10 @@ class Live:
         return self._next_reading
 
     def _announce_new_keys(self) -> None:
-        """They wait while a dialog is open, in which the operator may be typing a password."""
+        """They wait while a dialog is open, which the notice could cover."""
         home, keys = self._home, self.refresher.new_keys
         if keys and home.app.screen_stack and (home.is_visible or home.app.screen is self._wall):
-            lines: list[Parts] = [[(plain(keys.pop(0)), "")] for _ in range(len(keys))]
-            home.app.push_screen(TextDialog("New host keys", lines))
+            home.jobs.announce_new_keys([keys.pop(0) for _ in range(len(keys))])
 
 
 def _describe(names: Collection[str]) -> str:

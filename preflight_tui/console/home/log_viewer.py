@@ -200,7 +200,7 @@ class LiveLogViewer(LogViewer):
         if "Permission denied" in error and not self._as_root:
             question = f"The login account may not read {plain(self._path)}."
             again = Answer("dialog.yes", "Read it as root", self._read_as_root)
-            ChoiceDialog("Permission denied", [[(question, "")]], again).open(home.app)
+            ChoiceDialog("Permission denied", [[(question, "")]], again).unasked().open(home.app)
 
     def _read_as_root(self) -> None:
         self._as_root = True

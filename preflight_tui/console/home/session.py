@@ -47,6 +47,7 @@ from preflight_tui.console.home.row_order import RowOrder
 from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.validation import Report, validate
 from preflight_tui.console.interface import Console
+from preflight_tui.console.screens.dialogs import open_unasked
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.views.status import fleet
 from preflight_tui.views.text.parts import Item
@@ -54,6 +55,7 @@ from preflight_tui.views.text.sanitize import plain
 
 _WATCH_S = 2.0
 _AGE_REFRESH_S = 30.0
+_OWN_KEY_S = 0.05  # the key that has started a job arrives once more as it bubbles up
 _MAX_SELECTOR_CHARS = 30_000  # a command line on Windows holds 32,767
 
 
@@ -479,8 +481,10 @@ class Session:
         """Call ``then`` once the reports are current, unless the operator stops waiting."""
 
         async def wait() -> None:
+            app, since = self.app, self.app.monotonic()
             await self._is_validated.wait()
-            self.app.call_later(then)
+            has_gone_on = app.idle_s() < app.monotonic() - since - _OWN_KEY_S
+            app.call_later(partial(open_unasked, app, then) if has_gone_on else then)
 
         self.validate_playbooks()
         if self._is_validated.is_set():

@@ -17,7 +17,7 @@ from preflight_tui.console.home.job_keys import Jobs
 from preflight_tui.console.home.launch import cautions, describe_targets, scope_line
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.screens.command_prompt import CommandPrompt, script_lines
-from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, TextDialog
+from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain, plain_output
@@ -58,7 +58,7 @@ def run_doctor(home: Session, names: Sequence[str]) -> None:
             text = result.output.strip().splitlines()
             lines: list[Parts] = [[(plain_output(line), "")] for line in text]
             title = f"Doctor on {subject}: {'failed' if result.code else 'passed'}"
-            home.app.push_screen(TextDialog(title, lines, indent=_DOCTOR_INDENT))
+            home.jobs.show_report(title, lines, indent=_DOCTOR_INDENT)
 
     home.jobs.start("doctor", f"diagnosing {subject}", diagnose)
 

@@ -88,7 +88,7 @@ TABLE: tuple[Key, ...] = (
     Key("nav.extend_up", "shift+up", "extend(-1)", "extend the selection up", "log"),
     Key("nav.extend_down", "shift+down", "extend(1)", "extend the selection down", "log"),
     Key("nav.open_task", "enter", "open", "open the selected line's task", "stream", "open", 1),
-    Key("log.mark", "m", "mark", "mark or unmark output lines", "output"),
+    Key("log.mark", "B,m", "mark", "mark or unmark output lines", "output"),
     Key("log.go_mark", "apostrophe", "go_mark", "go to the next marked line", "output"),
     Key("wall.capture", "r", "capture", "capture the screens again", "wall", "refresh", 0),
     Key("wall.enlarge", "enter", "enlarge", "enlarge one screen", "wall", "enlarge", 2),
@@ -157,6 +157,7 @@ TABLE: tuple[Key, ...] = (
         "machines",
         6,
     ),
+    Key("run.menu", "m", "app.machine_menu", "open the machine's menu", "matrix", "menu", 4),
     Key("run.mark", "space", "mark", "mark or unmark the machine", "matrix targets answers"),
     Key("run.mark_odd", "U", "mark_odd", "mark the uncommon answers", "answers", "uncommon", 1),
     Key(

@@ -184,6 +184,8 @@ class ConsoleScreen(BaseScreen):
             labels["log.follow"] = "pause log" if "rollout" in self.run_conditions() else "pause"
         if not self.store.grid.problems:
             labels["run.next_failure"] = "silent" if silent_tasks(self.store) else ""
+        if not (self.store.grid.problems and self.console_app.options.record):
+            labels["run.menu"] = ""
         if not self._has_task_to_fix:
             labels["task.edit"] = ""
         if self._plugin_badge is None:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import ClassVar, NamedTuple, TypeVar
+from typing import ClassVar, NamedTuple, Self, TypeVar
 
 from textual import events
 from textual.app import App, ComposeResult
@@ -15,9 +16,9 @@ from textual.errors import NoWidget
 from textual.screen import ModalScreen
 from textual.widgets import Input, Label
 
-from preflight_tui.console.interface import console
-from preflight_tui.console.keys.table import Key, bindings, by_id, keys_of, names
-from preflight_tui.console.panes.hints import border_label
+from preflight_tui.console.interface import Console, console
+from preflight_tui.console.keys.table import PRIORITY, Key, bindings, by_id, keys_of, names
+from preflight_tui.console.panes.hints import border_label, key_hint
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.textual_adapter import ScreenAdapter
 from preflight_tui.views.run_screens import cancel_text
@@ -26,6 +27,8 @@ from preflight_tui.views.text.parts import Part, Parts
 
 _Result = TypeVar("_Result")
 _KEY_WIDTH = 3  # the least width of the column that names the keys of the answers
+PAUSE_S = 0.7
+"""Input that comes sooner after a dialog has opened by itself was meant for the screen behind."""
 
 
 def dialog_key(keys: str, text: str) -> Key:
@@ -47,6 +50,42 @@ class Dialog(Modal[_Result]):
     BINDINGS: ClassVar[list[BindingType]] = bindings("dialog")
     HELP_NOTE: ClassVar[str] = ""
     """A sentence below the keys in the help."""
+    _is_unasked = False
+    stray_until = -math.inf
+    """Until when input was not meant for this dialog."""
+
+    def unasked(self) -> Self:
+        """Mark the dialog as one that background work opens, and not a key."""
+        self._is_unasked, self.stray_until = True, math.inf
+        return self
+
+    def on_screen_resume(self) -> None:
+        """Begin the pause once the dialog can be seen, also after another one has covered it."""
+
+        def shown() -> None:
+            self.stray_until = console(self).monotonic() + PAUSE_S
+
+        if self._is_unasked:
+            self.stray_until = math.inf
+            self.call_after_refresh(shown)
+
+    def ignores(self, event: events.Event) -> bool:
+        """Return whether to drop input, which must then pause before this dialog takes any."""
+        if not self._is_stray(event):
+            return False
+        app = console(self)
+        self.stray_until = max(self.stray_until, app.monotonic() + PAUSE_S)
+        app.notify("This question has just opened. Wait a moment, and then answer it.")
+        return True
+
+    def _is_stray(self, event: events.Event) -> bool:
+        app = console(self)
+        if app.monotonic() >= self.stray_until:
+            return False
+        if isinstance(event, events.Key):
+            closing = keys_of("dialog.close", app.key_overrides)
+            return event.key not in (*closing, *(binding.key for binding in PRIORITY))
+        return isinstance(event, events.MouseDown | events.MouseUp)
 
     def hints(self) -> list[Key]:
         """Return the keys that the help lists."""
@@ -386,6 +425,29 @@ class TextDialog(Dialog[None]):
         pane.frame(self._heading, hints=[*self._hints, pane.hint("dialog.close", "close")])
         pane.focus()
         pane.show(list(self._lines))
+
+
+class Report(TextDialog):
+    """The result of background work. It gives way to a key that was meant for the screen behind."""
+
+    def ignores(self, event: events.Event) -> bool:
+        if isinstance(event, events.Key) and self._is_stray(event):
+            self.dismiss()
+            app = console(self)
+            app.call_later(app.toast, [(self._heading, "")], where_reports_are(app))
+        return False
+
+
+def where_reports_are(app: Console) -> Parts:
+    return [("To read it, press ", ""), key_hint(app, "palette", 'and type "report".')]
+
+
+def open_unasked(app: Console, opener: Callable[[], object]) -> None:
+    """Call ``opener`` after background work, and mark the dialog that it opens, if any."""
+    before = app.screen
+    opener()
+    if app.screen is not before and isinstance(app.screen, Dialog):
+        app.screen.unasked()
 
 
 class ParamsDialog(TextDialog):
