@@ -37,8 +37,7 @@ def run(args: Namespace) -> int:
     if args.line is None:
         print((_SCRIPTS / args.shell).read_text(encoding="utf-8").rstrip())
         return 0
-    argv: list[str] = args.argv  # argparse would drop a "--" from the line
-    words = argv[argv.index("--for") + 1 :] or [""]
+    words: list[str] = args.line or [""]
     if args.shell == "powershell":
         words[-1] = words[-1].removeprefix("_")
     else:

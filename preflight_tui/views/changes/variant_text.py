@@ -24,7 +24,7 @@ from preflight_tui.views.text.wording import join_names, pluralize
 _EDIT_STYLES = {"+": "ok", "-": "error"}
 _PLACE_CHARS = 20
 _MIN_CHARS = 34
-_MAX_OWN_LINES = 6  # in a longer diff, the odd line would have to be searched for
+_MAX_OWN_LINES = 5  # in a longer diff, the odd line would have to be searched for
 _NEARBY = 8  # facts with which a long one is compared, to cut it where it differs
 
 # The sort key that keeps the lines about one file together. See ``_section``.
@@ -110,8 +110,11 @@ def who_differs(machines: Sequence[str], max_names: int) -> str:
 
 
 def is_shown_whole(variant: Variant, room: Room) -> bool:
-    """Return whether a variant's change is short, and fits into the room for its departures."""
-    return len(variant.facts) <= min(_MAX_OWN_LINES, 2 * room.facts)
+    """Return whether a variant's change is short, and fits into the room.
+
+    Among a machine's own values, the odd line would not stand out.
+    """
+    return not variant.own_values and len(variant.facts) <= min(_MAX_OWN_LINES, room.facts + 1)
 
 
 def _own_lines(variant: Variant, room: Room) -> list[Parts]:
@@ -122,7 +125,7 @@ def _own_lines(variant: Variant, room: Room) -> list[Parts]:
     for fact in sorted(variant.facts, key=lambda fact: fact.kind != "deletion"):
         place = steps[fact.step] if len(steps) > 1 and not fact.path else ""
         parts = _fact(fact, place, nearby, variant.lacks, room.chars)
-        if fact not in variant.extra or fact in variant.own_values:
+        if fact not in variant.extra:
             parts = [(text, "muted") for text, _ in parts]
         lines.append([("  ", ""), *parts])
     return lines

@@ -301,7 +301,7 @@ def test_sizes_and_hashes_of_own_files_single_nobody_out(form, old):
 @pytest.mark.parametrize("form", FORMS)
 def test_only_the_odd_lines_are_shown_each_beside_the_usual_one(form):
     template = "room=Room of {room}\ncdn={value}\nurl=https://{value}/{room}\nid={room}"
-    text = form(templated(template, ("live", "test"), old="old"))
+    text = form(templated(template, ("live", "test")))
     assert "differ too" not in text
     assert departures(text) == [
         "with +cdn=test",
@@ -387,7 +387,7 @@ def test_hidden_content_in_another_folder_is_not_both_there_and_missing(form):
     changes = {name: secret("kiosk") for name in FLEET[:3]} | {"gems": secret("sign")}
     assert departures(form(checked(changes))) == [
         "/home/sign/ini new",
-        "hidden content (not compared)",
+        "+(new content hidden)",
     ]
 
 
