@@ -149,11 +149,17 @@ def load_request(run_folder: Path) -> Request:
 
 def stored_overrides(run_folder: Path) -> Sequence[str]:
     """Return the ``-e`` arguments of a past run, even if it can no longer be retried."""
+    request = stored_request(run_folder)
+    return request.overrides if request else ()
+
+
+def stored_request(run_folder: Path) -> Request | None:
+    """Return the request of a past run if it is readable, even if its playbook is gone."""
     try:
         stored = (run_folder / REQUEST_NAME).read_bytes()
-        return msgspec.json.decode(stored, type=Request, dec_hook=_decode_path).overrides
+        return msgspec.json.decode(stored, type=Request, dec_hook=_decode_path)
     except (OSError, UnicodeDecodeError, msgspec.DecodeError):
-        return ()
+        return None
 
 
 def reviewed_request(request: Request, review: Review) -> Request:

@@ -62,6 +62,7 @@ def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
         press("v pin Enter", "variables  pin")
         press("a", "preflight apply site.yml -t this-machine", "--secret-var=pin")
         press("y", "Value of the secret variable pin")
+        terminal.reads()
         press("sesame-17", "•" * 9)
         press("Enter", "length 9")
         press("H", "1 live run", "1 running")

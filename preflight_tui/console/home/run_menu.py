@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from functools import partial
 
-from preflight.errors import ConfigError
 from preflight.records.run_folders import runs_folder
-from preflight.request import load_request
+from preflight.request import stored_request
 from preflight_tui.console.actions import script
 from preflight_tui.console.actions.targets import join_names, marked_or_selected
 from preflight_tui.console.home.job_keys import Job
@@ -51,9 +49,8 @@ def _problem(home: Session, names: Sequence[str]) -> str:
     folder = home.app.options.run_folder
     if folder.parent.resolve() != runs_folder(home.folder).resolve():
         return "This run is not from the project in this folder, so its machines are unknown here."
-    with suppress(ConfigError):
-        if load_request(folder).bundle:
-            return "This run used a bundle, which has its own inventory."
+    if (request := stored_request(folder)) and request.bundle:
+        return "This run used a bundle, which has its own inventory."
     if home.overview.problems:
         return "The inventory has errors, which the home screen lists."
     known = {status.host.name for status in home.statuses(names)}
