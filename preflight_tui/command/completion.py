@@ -180,6 +180,19 @@ def _plugins() -> Candidates:
     return [(plugin.name, str(plugin.path)) for plugin in find_plugins(PluginSearch()).plugins]
 
 
+def _modules() -> Candidates:
+    from preflight.modules import BUILTINS
+
+    return (dict.fromkeys(BUILTINS, "built-in module") | dict(_plugins())).items()
+
+
+def _facts() -> Candidates:
+    from preflight.project.inventory.loader import find_project
+    from preflight_tui.command.facts import known_facts
+
+    return [(name, "fact") for name in known_facts(find_project(Path.cwd()).facts)]
+
+
 def _secrets() -> Candidates:
     from preflight.project.inventory.loader import find_project
 
@@ -198,6 +211,7 @@ def _runs() -> Candidates:
 
 
 _LISTS: dict[str, Callable[[], Candidates]] = {
+    "--fact": _facts,
     "--ignore-warning": _warnings,
     "--target": _targets,
     "--waves": _waves,
@@ -206,6 +220,7 @@ _LISTS: dict[str, Callable[[], Candidates]] = {
 """Like ``_PROVIDERS``, for the arguments that take several values with commas between them."""
 
 _PROVIDERS: dict[str, Callable[[], Candidates]] = {
+    "--module": _modules,
     "--only": lambda: [target for target in _targets() if target[1] != "group"],
     "--plugin": _plugins,
     "--since": _runs,

@@ -165,13 +165,18 @@ async def _send_log(args: Namespace, host: Host, target: Target, app: App) -> No
         notify_launcher(args.engine_ready_fd, json.dumps([host.name, text]))
 
 
-def _expect_fact(name: str, own_facts: Collection[str]) -> None:
-    """Raise :class:`ConfigError` if no target can have a fact of this name."""
+def known_facts(own_facts: Collection[str]) -> list[str]:
+    """Return the names for ``--fact`` that are known without asking a target."""
     from preflight.templating.references import KNOWN_KEYS  # it imports Jinja
 
     groups = dict(_leaves("facts", KNOWN_KEYS["facts"]))
     known = [key.removeprefix("facts.") for key in groups if key != "facts.own"]
-    known += [f"own.{each}" for each in own_facts]
+    return [*known, *(f"own.{each}" for each in own_facts)]
+
+
+def _expect_fact(name: str, own_facts: Collection[str]) -> None:
+    """Raise :class:`ConfigError` if no target can have a fact of this name."""
+    known = known_facts(own_facts)
     if name.partition(".")[0] in _OPEN_FACTS or any(_is_within(each, name) for each in known):
         return
     by_last_part = [each for each in known if each.endswith(f".{name.rpartition('.')[2]}")]

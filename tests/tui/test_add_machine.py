@@ -89,7 +89,6 @@ async def test_a_key_that_was_meant_for_the_list_does_not_trust_a_host_key(serve
         ui.app.monotonic = lambda: 0.0
         await ui.until(lambda: "Trust this key" in ui.text)
         await ui.press("y", "down", "enter")
-        await ui.click("Trust this key")
         assert "Trust this key" in ui.text
     assert not known_hosts.exists()
 

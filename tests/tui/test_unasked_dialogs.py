@@ -4,11 +4,13 @@ import asyncio
 from pathlib import Path
 
 import pytest
+from textual import events
 
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from tests.tui.harness import open_app
+from tests.tui.test_mouse import mouse
 
 
 @pytest.fixture
@@ -32,6 +34,12 @@ async def test_a_question_takes_an_answer_only_after_a_pause(ui):
         await console.press()
         for seconds in (0.6, 1.2, 1.8):
             await press_at(console, seconds, "y")
+        row, line = next(
+            each for each in enumerate(console.text.splitlines()) if "Do it" in each[1]
+        )
+        for kind in (events.MouseDown, events.MouseUp):
+            await console.app.on_event(mouse(kind, line.index("Do it"), row))
+        await console.press()
         assert answers == []
         assert "Wait a moment" in console.text
         await press_at(console, 2.6, "y")
