@@ -33,6 +33,8 @@ def test_the_tour_leads_through_every_step(tmp_path, size, command):
             for key in stop.keys.split():
                 terminal.keys(key.capitalize() if len(key) > 1 else key)
             terminal.sees(*stop.texts)
+            if stop.keys == "m r":  # the question opens once the machine has named its apps
+                terminal.reads()
             assert not re.search(r"\d warning|warning:", terminal.text)
             assert not re.search(r"Tour \d/3(.*\n {11})?.*…", terminal.text)
             assert str(tmp_path) not in terminal.text

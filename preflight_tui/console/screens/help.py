@@ -61,7 +61,7 @@ _SYNONYMS = {
     "wire.filter": "find.filter",
 }
 """Actions that the help lists under another ID, unless the user has given them other keys."""
-_ABOUT_THE_MATRIX = ("run.filter", "run.sort", "run.diff", "task.given", "task.edit", "run.command")
+_ABOUT_THE_MATRIX = ("run.filter", "run.diff", "task.given", "task.edit", "run.command")
 _ON_THE_FIRST_PAGE = ("palette", "copy.line", "screen.stream")
 _SHARED_AT_HOME = ("home.check", "home.review", "home.apply", "home.edit")
 

@@ -68,7 +68,7 @@ def shell_env(folder: Path) -> dict[str, str]:
         (["apply", "--ignore-warning", "plaintext_p"], ["plaintext_password"]),
         (["apply", "--waves", "1,"], ["1,lobby", "1,upstairs", "1,rest"]),
         (["retry", "--only", ""], ["lobby"]),
-        (["exec", "--module", "sc"], ["scheduled_task", "screens"]),
+        (["exec", "--module", "scr"], ["screen", "screens"]),
         (["facts", "--fact", "hostname,os.fam"], ["hostname,os.family"]),
         (["status", "l"], ["lobby"]),
         (["help", "rollo"], ["rollouts", "rollout_stopped"]),
