@@ -37,10 +37,11 @@ from preflight.bundles.private_sources import add_private_sources
 from preflight.bundles.provenance import defining_files, provenance, variant
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError, PreflightError
-from preflight.events.masking.names import is_plaintext_password
+from preflight.events.masking.names import is_password_key, is_plaintext_password
 from preflight.modules.folders.ignored_folder import source_stamp
 from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.plan.inventory_reads import may_read_inventory
+from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plan.tags import NEVER
 from preflight.project.checkout import read_checkout
@@ -58,6 +59,7 @@ from preflight.sources.digests import BUNDLED_LINKS
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
 from preflight.system.listing import first_few
 from preflight.templating.inventory import Answers
+from preflight.templating.template import has_template
 from preflight.transfers.excludes import Excludes
 from preflight.transfers.listed_files import ListedFile, identity_of, written_among
 from preflight.transfers.source_folder import scan_now
@@ -329,7 +331,12 @@ def _plaintext_warnings(plan: BundledPlan) -> Iterator[NamedWarning]:
             values += [action.inputs.given for action in task.actions]
     roles = (action.role for action in actions_of([*plan.tasks, *plan.health]) if action.role)
     values += [role.layers for role in roles]
+    renderer, bundled = OfflineRenderer(plan.vars), set(texts_in(plan.vars))
     for keys, text in texts_with_paths((), values):
+        if has_template(text) and is_password_key(keys[-1]):
+            with suppress(PreflightError):  # as in password: "{{ pw }}", where pw is plain text
+                value = renderer.value(text, renderer.root).value
+                text = value if isinstance(value, str) and value in bundled else text
         if is_plaintext_password(keys[-1], text):
             hint = "run preflight secret encrypt NAME, and write secret:NAME"
             yield Warn.PLAINTEXT_PASSWORD.saying(

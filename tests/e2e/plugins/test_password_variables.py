@@ -167,6 +167,18 @@ def test_a_password_from_a_variable_is_not_staged(folder, place):
     assert_not_bundled(folder)
 
 
+def test_the_password_of_a_built_in_module_is_not_staged_either(folder):
+    write(folder, {"user": {"name": "guide", "password": "{{ pw }}"}})
+    refused = preflight(folder, "stage", "site.yml", "-e", f"pw={OLD}")
+    assert (refused.code, "plaintext_password" in refused.err) == (2, True), refused.err
+    assert list(folder.rglob("*.zip")) == []
+
+    for flags in (giving(folder, "--secret-var", OLD), ("-e", "pw={{ env.PW }}")):
+        staged = preflight(folder, "stage", "site.yml", *flags)
+        assert staged.code == 0, staged.err
+        assert_not_bundled(folder)
+
+
 @pytest.mark.parametrize("password", [OLD, "{{ db_password }}"])
 def test_a_password_whose_name_gives_it_away_is_reported_once(folder, password):
     variables = {} if password == OLD else {"db_password": OLD}

@@ -49,10 +49,14 @@ def is_sensitive_name(key: str) -> bool:
     return bool(_PASSWORD.search(key) or _MAYBE_PASSWORD.search(key))
 
 
+def is_password_key(key: object) -> bool:
+    """Return whether a key's name says that its value is a password."""
+    return isinstance(key, str) and bool(_PASSWORD.search(key))
+
+
 def is_plaintext_password(key: object, value: str) -> bool:
     """Return whether a password's key has a literal value, not a template or secret reference."""
     is_literal = bool(value) and "{{" not in value and not value.startswith("secret:")
     is_switch = value.lower() in ("true", "false", "yes", "no", "on", "off")  # show_password: no
     is_lock_or_hash = not value.strip("!*") or bool(PASSWORD_HASH.fullmatch(value.strip()))
-    has_password_key = isinstance(key, str) and bool(_PASSWORD.search(key))
-    return has_password_key and is_literal and not is_switch and not is_lock_or_hash
+    return is_password_key(key) and is_literal and not is_switch and not is_lock_or_hash
