@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from preflight.interfaces.transfers import LockoutError
 from preflight.warnings import NamedWarning, Warn
@@ -21,6 +21,32 @@ def compact(script: str) -> str:
     """
     lines = (line.lstrip(" ") for line in script.splitlines(keepends=True))
     return "".join(line for line in lines if not line.startswith("#"))
+
+
+_HELD_BACK = ("PATH", "HOME", "TMPDIR", "XDG_STATE_HOME")
+_HELD_BACK_PREFIXES = ("LD_", "DYLD_")
+
+
+def hold_back(env: Mapping[str, str] | None) -> tuple[str, dict[str, str]]:
+    """Split a command's variables into ``export`` commands, and those that are safe to set early.
+
+    The variables that choose programs, libraries and folders must not reach what we run before and
+    after the command. The exports end without a newline, so a script keeps its line numbers.
+    """
+    exports, others = "", dict[str, str]()
+    for name, value in (env or {}).items():
+        is_library_setting = name.startswith(_HELD_BACK_PREFIXES) and name.isidentifier()
+        if name in _HELD_BACK or is_library_setting:
+            exports += f"export {name}={shlex.quote(value)}; "
+        else:
+            others[name] = value
+    return exports, others
+
+
+SCRIPT_PLACES = '"${TMPDIR:-/tmp}" /run/user/* /dev/shm /var/tmp "${HOME:-/tmp}"'
+"""Where a ``#!`` script may be stored while it runs, in order of preference."""
+SCRIPT_FOLDER = "preflight-script-"
+"""With the operation's id, the name of that script's folder, so that a kill can remove it."""
 
 
 def join_writes(block_bytes: int) -> str:

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from contextlib import suppress
 
 if sys.platform != "win32":
     import resource
+
+ORIGINAL_LIMIT = "PREFLIGHT_ORIGINAL_OPEN_FILES"
+"""The variable that tells our own child processes which limit a local command must get back."""
 
 _WANTED = 8192  # macOS starts with 256, and refuses more than 10,240
 _RESERVED = 28  # for the run's record and socket, and for the files that a login reads
@@ -20,6 +24,7 @@ def raise_limit() -> None:
         if 0 <= soft < allowed:
             with suppress(OSError, ValueError):
                 resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
+                os.environ[ORIGINAL_LIMIT] = str(soft)
 
 
 def connections_that_fit(wanted: int, *, files_each: int = 1) -> int:

@@ -31,6 +31,11 @@ class PipeReader:
         self._loop = asyncio.get_running_loop()
         pipes.add_reader(self._loop, fd, self.read)
 
+    @property
+    def is_open(self) -> bool:
+        """Whether more data may arrive."""
+        return self._fd >= 0
+
     def read(self) -> bool:
         """Pass on one chunk without waiting, and return whether there was one."""
         if self._fd < 0:

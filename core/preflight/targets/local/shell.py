@@ -10,8 +10,8 @@ import glob
 import os
 import re
 import shlex
+import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing, suppress
@@ -22,7 +22,9 @@ import msgspec
 from preflight.control import current_kill_event
 from preflight.errors import TargetError
 from preflight.interfaces.target import Become, KillReport, OnKill
+from preflight.scripting.posix import hold_back
 from preflight.system.cancellation import run_shielded
+from preflight.system.open_files import ORIGINAL_LIMIT
 from preflight.system.pipe_reader import PipeReader
 from preflight.system.processes import KILL_S, TERM_S, Process, StopReport
 from preflight.targets.local import guard
@@ -51,8 +53,9 @@ _STOP_S = 28.0  # covers every step, including stopping a sudo that hangs
 _MAX_ENV_SCRIPT = 25_000
 _RUN_FROM_ENV = f'pf_run=${RUN}; unset {RUN}; eval "$pf_run"'
 
-# sudo clears the environment, so the script is sent ahead of its own stdin. ``read`` consumes one
-# byte at a time and leaves the rest alone. A truncated script is not run.
+# A longer script is sent ahead of its own stdin, and so is one for sudo, which clears the
+# environment. ``read`` consumes one byte at a time and leaves the rest alone. A truncated script is
+# not run.
 _RUN_FROM_STDIN = r"""
 pf_run=$(
   while IFS= read -r line; do
@@ -79,13 +82,15 @@ async def run_script(
 ) -> int:
     """Run a script in a new shell and return its exit code. Cancellation kills all it started."""
     op = new_operation_id()
-    shell = _ShellProcess(script, {**(env or {}), MARK: op}, become, on_stdout, on_stderr)
+    exports, env = hold_back(env)
+    shell = _ShellProcess(exports + script, {**env, MARK: op}, become, on_stdout, on_stderr)
     with closing(shell):
         try:
             await shell.communicate(stdin, on_children_killed)
         except asyncio.CancelledError:
             await shell.cancel(on_kill)
             raise
+        shell.discard_later_output()
     return shell.exit_code
 
 
@@ -195,11 +200,15 @@ class _ShellProcess:
         sudo = self._sudo = SudoHandshake(become, on_stderr) if become else None
         self._preamble = b""
         try:
-            if sudo is None:
-                self.process = _spawn(script, {**os.environ, **env})
+            if sudo is not None:
+                loader, self._preamble = stdin_loader(script, {**_own_locale(), **env})
+                loader = f"unset LC_ALL; {loader}"
+                self.process = _spawn(sudo.argv("sh", loader), {"LC_ALL": "C"})
+            elif len(script) < _MAX_ENV_SCRIPT:
+                self.process = _spawn(["sh", "-c", _RUN_FROM_ENV], {**env, RUN: script})
             else:
-                loader, self._preamble = stdin_loader(script, env)
-                self.process = Process(sudo.argv("sh", loader), env={**os.environ, "LC_ALL": "C"})
+                loader, self._preamble = stdin_loader(script, {})
+                self.process = _spawn(["sh", "-c", loader], env)
         except (OSError, ValueError) as exc:  # ValueError: a NUL or an unencodable character
             if become and isinstance(exc, FileNotFoundError):
                 raise sudo_missing(become.user) from exc
@@ -230,7 +239,7 @@ class _ShellProcess:
             except asyncio.CancelledError:
                 self.stdin.close()  # sudo is waiting for input, and our signals to it are denied
                 raise
-            self.stdin.write(self._preamble)
+        self.stdin.write(self._preamble)
 
     async def communicate(
         self, stdin: Iterable[bytes], on_children_killed: Callable[[set[str]], None] = ignore
@@ -265,6 +274,14 @@ class _ShellProcess:
         for reader in self._readers:
             await reader.drain(_DRAIN_S)
 
+    def discard_later_output(self) -> None:
+        """Keep the pipes readable for a daemon that holds them, or SIGPIPE would end it."""
+        outputs = self.process.stdout_fd, self.process.stderr_fd
+        for reader, fd in zip(self._readers, outputs, strict=True):
+            if reader.is_open:
+                reader.close()
+                _start_discarding(fd)
+
     async def shut_down(self) -> None:
         """Close stdin and wait for the exit, killing the group if it takes too long."""
         self.stdin.close()
@@ -290,7 +307,9 @@ class _ShellProcess:
         # A password that sudo has not accepted must not be tried again.
         become = self._become if self._sudo is not None and self._sudo.accepted else None
         report = await self._stop_group(become)
-        detached = await _kill_detached(self._op, become) if self._op else KillResult()
+        detached = KillResult()
+        if self._op:
+            detached = await _kill_detached(self._op, become, was_killed=report.how == "SIGKILL")
         if on_kill is not None:
             on_kill(
                 KillReport(
@@ -332,25 +351,48 @@ def _was_signalled(pid: int) -> bool:
     return True
 
 
-def _spawn(script: str, env: Mapping[str, str]) -> Process:
-    if len(script) < _MAX_ENV_SCRIPT:
-        return Process(["sh", "-c", _RUN_FROM_ENV], env={**env, RUN: script})
-    with tempfile.TemporaryFile() as file:
-        file.write(script.encode())
-        file.flush()
-        file.seek(0)
-        return Process(["sh", f"/dev/fd/{file.fileno()}"], env=env, pass_fds=[file.fileno()])
+def _spawn(argv: list[str], variables: Mapping[str, str]) -> Process:
+    """Start a program with the operator's environment and limit on open files."""
+    env = {**os.environ, **variables}
+    limit = env.pop(ORIGINAL_LIMIT, "")
+    if not limit.isdecimal():
+        return Process(argv, env=env)
+    restore = f"ulimit -S -n {limit} 2>/dev/null; "
+    if argv[0] == "sh":
+        return Process(["sh", "-c", restore + argv[2]], env=env)
+    return Process(["sh", "-c", restore + 'exec "$@"', "sh", *argv], env=env)
+
+
+def _own_locale() -> dict[str, str]:
+    """Return the ``LC_ALL`` that a script gets back, since only sudo runs in the C locale."""
+    return {"LC_ALL": os.environ["LC_ALL"]} if "LC_ALL" in os.environ else {}
+
+
+def _start_discarding(fd: int) -> None:
+    """Start a ``cat`` that reads a pipe until its last writer exits.
+
+    It is orphaned to init, and keeps no other file, folder or variable of the run.
+    """
+    with suppress(OSError):  # the command itself has finished, so this must not fail it
+        os.set_blocking(fd, True)
+        subprocess.call(
+            ["sh", "-c", "exec 3<&0; cat <&3 3<&- &"],
+            stdin=fd,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            cwd="/",
+            env={"PATH": os.environ.get("PATH", os.defpath)},
+            start_new_session=True,
+        )
 
 
 def stdin_loader(script: str, env: Mapping[str, str]) -> tuple[str, bytes]:
     """Return a shell command and the input from which it loads and runs ``script``."""
     if "\0" in script:
         raise ValueError("embedded null byte")
-    if "LC_ALL" in os.environ:  # only sudo itself runs in the C locale
-        env = {"LC_ALL": os.environ["LC_ALL"], **env}
     end = new_token()
     exports = b"".join(b"export %s\n" % assignment(*item) for item in env.items())
-    program = b"unset LC_ALL\n" + exports + f"{script}\n{end}\n".encode()
+    program = exports + f"{script}\n{end}\n".encode("utf-8", "surrogateescape")
     return _RUN_FROM_STDIN.format(end=end), program
 
 
@@ -369,11 +411,14 @@ async def _run_kill_script(script: str, become: Become | None, within_s: float) 
     return output.decode("ascii", "replace")
 
 
-async def _kill_detached(op: str, become: Become | None) -> KillResult:
-    """Kill the processes of ``op`` that have left its group, with the script that SSH uses."""
+async def _kill_detached(op: str, become: Become | None, *, was_killed: bool) -> KillResult:
+    """Kill the processes of ``op`` that have left its group, with the script that SSH uses.
+
+    That script also removes the file of a ``#!`` script whose group ``was_killed`` with SIGKILL.
+    """
     since = time.monotonic()
     await asyncio.sleep(0)  # let scripts that are cancelled together share one scan
-    if become is None and op not in _running_operations(since):
+    if become is None and not was_killed and op not in _running_operations(since):
         return KillResult()
     result = KillResult()
 

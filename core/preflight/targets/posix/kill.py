@@ -18,7 +18,8 @@ process with that id is *marked*. ``pf_kill``, in ``KILL_FUNCTIONS``, takes thes
    and its group if it leads one. Repeat that until no more are found (``pf_find``).
 3. Send them SIGTERM, and wait until they have ended or the grace period is over.
 4. Search again, since they may have started others, and send SIGKILL. Do this up to three times.
-5. Report the last signal that was needed, and the members that have survived.
+5. Remove the file of a ``#!`` script, whose launcher could not do that if it got SIGKILL.
+6. Report the last signal that was needed, and the members that have survived.
 
 This may run as root, where a wrong signal can stop the machine. So it signals single pids, never
 a group, and never pid 1 or 2, the control shell or its ancestors. A pid can be reused, so a process
@@ -49,7 +50,7 @@ from collections.abc import Awaitable, Callable, Sequence
 import msgspec
 
 from preflight.control import current_kill_event
-from preflight.scripting.posix import compact
+from preflight.scripting.posix import SCRIPT_FOLDER, SCRIPT_PLACES, compact
 from preflight.system.cancellation import wait_unless
 from preflight.system.processes import TERM_S
 
@@ -58,7 +59,19 @@ MARK = "PREFLIGHT_OP"
 LEADER_MARK = "PREFLIGHT_LEADER"
 """A command exports ``id:pid:`` in this variable, so that its daemons can be told from itself."""
 
-KILL_FUNCTIONS = compact(r"""
+_REMOVE_SCRIPT = f"""
+pf_remove_script() {{
+  pf_is_op "$1" || return 0
+  set +f
+  for pf_place in {SCRIPT_PLACES}; do
+    pf_file=$pf_place/{SCRIPT_FOLDER}$1
+    if [ -O "$pf_file" ]; then rm -rf -- "$pf_file"; fi
+  done
+  set -f
+}}
+"""
+
+KILL_FUNCTIONS = compact(_REMOVE_SCRIPT) + compact(r"""
 pf_mark=PREFLIGHT_OP
 pf_newline='
 '
@@ -261,6 +274,7 @@ pf_kill() {
     for pf_row in $pf_members; do pf_send KILL "$pf_row"; done
     pf_wait 55
   done
+  pf_remove_script "$pf_op"
   pf_alive
   pf_reply D "$pf_op" "$pf_signal$pf_survivors"
 }
@@ -362,7 +376,12 @@ pf_kill_all() {
       IFS=' '
       [ "$2" = "$pf_shell" ] || continue
       case "$pf_ops " in *":$1:$4 "*) continue ;; esac
-      pf_arg1=$(grep -a -o -e "$pf_mark=[0-9a-f]*" "$pf_proc/$1/environ" 2>/dev/null)
+      # A subshell does not show the mark, but its children do.
+      pf_files=$pf_proc/$1/environ
+      for pf_child in $pf_rows; do
+        case ${pf_child#*:} in "$1":*) pf_files="$pf_files $pf_proc/${pf_child%%:*}/environ" ;; esac
+      done
+      pf_arg1=$(grep -a -h -o -e "$pf_mark=[0-9a-f]*" $pf_files 2>/dev/null)
       pf_arg1=${pf_arg1%%"$pf_newline"*}
       pf_ops="$pf_ops ${pf_arg1#*=}:$1:$4"
     done

@@ -33,13 +33,24 @@ _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
 
 # Each script leads its own session. A child of a shell without job control is not a group leader,
 # so setsid does not fork and the exit code is the script's. When the script ends, what still
-# holds its output is killed. pf_end accepts only the pid of a new child.
+# holds its output is killed.
+#
+# A script runs in the foreground, because `&` makes it ignore SIGINT and SIGQUIT, which dash and
+# BusyBox cannot undo. There is no $! then, so the script's shell reports its own pid: to the work
+# shell through a command substitution, and to the controller in the marker P. The control shell
+# knows an operation as a child of the work shell, so where a pipeline has put a subshell between
+# the two, the marker has the subshell's pid.
+#
+# Short scripts are our own, and run in the background. pf_end accepts only the pid of a new child.
 _BOOT = compact(r"""
 if command -v setsid >/dev/null 2>&1; then pf_setsid=setsid
 elif command -v perl >/dev/null 2>&1; then pf_setsid='perl -MPOSIX=setsid -e setsid;exec@ARGV'
 else pf_setsid=
 fi
-pf_begin='pf_run=$PREFLIGHT_RUN; unset PREFLIGHT_RUN; export PREFLIGHT_LEADER=$PREFLIGHT_OP:$$:'
+pf_begin='echo $$; exec >&3 3>&-; pf_run=$PREFLIGHT_RUN; set -- $PREFLIGHT_START'
+pf_begin=$pf_begin'; pf_pid=$PPID; [ "$PPID" != "$2" ] || pf_pid=$$'
+pf_begin=$pf_begin'; printf "\036%s P %s\n" "$1" "$pf_pid $3"; set --'
+pf_begin=$pf_begin'; unset PREFLIGHT_RUN PREFLIGHT_START; export PREFLIGHT_LEADER=$PREFLIGHT_OP:$$:'
 pf_run_text=$pf_begin'; eval "$pf_run"'
 pf_run_file=$pf_begin'; exec sh "$pf_run"'
 pf_last=
@@ -52,6 +63,8 @@ pf_cleanup() { :; }
 trap 'trap "" HUP TERM; pf_cleanup 2>/dev/null || { sleep 1; pf_cleanup 2>/dev/null; }' EXIT
 trap 'exit 1' HUP TERM
 trap : PIPE
+# Bash would send itself the SIGINT that has ended a command substitution.
+trap : INT
 # Arguments: token, deadline. Runs the function pf_request, or keeps it for a later deadline.
 pf_start() {
   if pf_is_late "$2"; then
@@ -61,9 +74,21 @@ pf_start() {
     unset -f pf_request
   fi
 }
+# Runs the function pf_script, which finds stdout and stderr at 3 and 4. This shell has no stderr
+# meanwhile, or it would report a script that was killed.
+pf_run_script() {
+  pf_killed=
+  { pf_group=$(pf_script); pf_code=$?; } 3>&1 4>&2 2>/dev/null
+  unset -f pf_script
+  case $pf_group in '' | 0* | 1 | *[!0-9]*) ;; *) pf_kill_group "$pf_group" ;; esac
+  pf_report_end "$1"
+}
 pf_end() {
   pf_killed=
   case $2 in '' | 0* | 1 | *[!0-9]* | "$pf_last") pf_code=126 ;; *) pf_wait "$@" ;; esac
+  pf_report_end "$1"
+}
+pf_report_end() {
   printf '\036%s E %s\n' "$1" "$pf_code$pf_killed"
   printf '\036%s\n' "$1" >&2
 }
@@ -71,7 +96,6 @@ pf_wait() {
   pf_last=$2
   printf '\036%s P %s\n' "$1" "$2 $pf_now"
   { wait "$2"; pf_code=$?; } 2>/dev/null
-  [ "$3" = short ] || pf_kill_group "$2"
 }
 # Unless a signal ended the script, wait for daemons to leave the group. BusyBox's kill rejects --.
 pf_kill_group() {
@@ -188,35 +212,40 @@ def operation_text(
     """
     variables = [assignment(MARK, op)]
     variables += [assignment(name, value) for name, value in (env or {}).items()]
-    end, definitions = f"pf_end {token} $!", b""
-    redirect = quote(stdin_file.encode("utf-8", "surrogateescape")) if stdin_file else b""
-    if short and not script_file:
+    definitions = b""
+    is_short = short and not script_file
+    if is_short:
         source = quote(script.encode("utf-8", "surrogateescape"))
         if stored is not None:
             definitions, source = _store_paragraphs(source, stored)
         ready = f"pf_ready() {{ printf '\\036{token} R\\n'; }}; " if codes_after_data else ""
         text = f"( {ready}export ".encode() + b" ".join(variables) + b"; eval " + source + b")"
-        end += " short"
     else:
         variables.append(assignment(RUN, script_file or script))
+        variables.append(f'PREFLIGHT_START="{token} $$ $pf_now"'.encode())
         body = "$pf_run_file" if script_file else "$pf_run_text"
-        text = b" ".join(variables) + f' $pf_setsid sh -c "{body}"'.encode()
-    if codes_after_data:
-        # A background command gets /dev/null as its input before its own redirections apply.
-        text = b"{ " + text + b" <&3 3<&-"
-        codes = "|".join(map(str, codes_after_data))
-        end = f"}} 3<&0; {end}; case $pf_code in {codes}) ;; *) exit 1 ;; esac"
-    elif stdin_file:
-        text += b" <" + redirect
-    elif stdin:
+        text = b" ".join(variables) + f' exec $pf_setsid sh -c "{body}" 2>&4 4>&-'.encode()
+    is_piped = bool(stdin) and not stdin_file and not codes_after_data
+    if is_piped:
         # Raw data after the command would be consumed as script text. A here-document needs a
         # temporary file in bash, which silently drops it on a full disk.
         encoded = quote(base64.encodebytes(stdin).rstrip(b"\n"))
-        text = b"if pf_find_decoder; then echo " + encoded + b" | $pf_decode | " + text
-        end += f"; else pf_end {token} ''; fi"
+        text = b"echo " + encoded + b" | $pf_decode | " + text
+    elif not codes_after_data:
+        text += b" <" + quote((stdin_file or "/dev/null").encode("utf-8", "surrogateescape"))
+    if codes_after_data:
+        # A background command gets /dev/null as its input before its own redirections apply.
+        codes = "|".join(map(str, codes_after_data))
+        end = f"pf_end {token} $!; case $pf_code in {codes}) ;; *) exit 1 ;; esac"
+        text = b"{ " + text + f" <&3 3<&- & }} 3<&0; {end}".encode()
+    elif is_short:
+        text += f" & pf_end {token} $!".encode()
     else:
-        text += b" </dev/null"
-    text += f" & {end}".encode()
+        # During a cancel, the subshell of a pipeline must wait for the script's own clean-up.
+        trap = b"trap : TERM; " if is_piped else b""
+        text = b"pf_script() { " + trap + text + f"; }}; pf_run_script {token}".encode()
+    if is_piped:
+        text = b"if pf_find_decoder; then " + text + f"; else pf_end {token} ''; fi".encode()
     if is_follower:
         return definitions + b"pf_follower() { " + text + b"; }\n"
     if has_follower:

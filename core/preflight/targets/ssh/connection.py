@@ -38,6 +38,9 @@ _KILL_S = 1.0
 _KILL_INTERVAL_S = 0.05
 _OPENSSH = re.compile(r"SSH-2\.0-OpenSSH_(\d+)\.(\d+)")
 
+RESTORE_LOCALE = 'case $LC_ALL in C) unset LC_ALL; [ $# = 0 ] || export LC_ALL="$1" ;; esac'
+"""Gives a script of :func:`sudo_command` the login's ``LC_ALL``, if sudo passes that variable."""
+
 T = TypeVar("T")
 
 
@@ -373,9 +376,13 @@ class Channel(asyncssh.SSHClientSession[bytes]):
 
 
 def sudo_command(sudo: SudoHandshake, script: str) -> str:
-    """Return the command for the login shell that runs ``script`` through sudo."""
+    """Return the command for the login shell that runs ``script`` through sudo.
+
+    The script starts in the C locale, which it can leave with :data:`RESTORE_LOCALE`.
+    """
     # Not through env: that of uutils 0.0.30 takes sudo's -S for its own option.
-    launcher = ["/bin/sh", "-c", 'export LC_ALL=C; exec "$@"', "sh"]
+    launch = 'set -- "$@" sh ${LC_ALL+"$LC_ALL"}; export LC_ALL=C; exec "$@"'
+    launcher = ["/bin/sh", "-c", launch, "sh"]
     return f"exec {shlex.join([*launcher, *sudo.argv('/bin/sh', script, use_cache=False)])}"
 
 

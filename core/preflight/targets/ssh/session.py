@@ -27,6 +27,7 @@ from preflight.interfaces.target import (
 from preflight.interfaces.transfers import Part, StagingTarget
 from preflight.project.inventory.hosts import Host
 from preflight.scripting.lines import LiveLines
+from preflight.scripting.posix import hold_back
 from preflight.system.cancellation import wait_at_most
 from preflight.targets.connect_steps import begin_step
 from preflight.targets.posix.archive import part_commands
@@ -173,6 +174,8 @@ class PosixSession:
         """Run ``script`` with ``sh``; see :meth:`Machine.exec`."""
         pool, files = await self._pool(become), await self._files_for(become)
         killed: set[str] = set()  # the letters of pf_end_background
+        exports, env = hold_back(env)
+        script = exports + script
         async with AsyncExitStack() as stack:
             script_file = stdin_file = ""
             if len(source := script.encode("utf-8", "surrogateescape")) > MAX_SCRIPT_BYTES:

@@ -62,7 +62,7 @@ from preflight.targets.posix.shell import (
 )
 from preflight.targets.posix.sudo import SudoAuthLock
 from preflight.targets.posix.work_shell import Follower, MarkerParser, Operation, WorkShell, ignore
-from preflight.targets.ssh.connection import Channel, Connection, ConnectionPool
+from preflight.targets.ssh.connection import RESTORE_LOCALE, Channel, Connection, ConnectionPool
 from preflight.targets.ssh.streams import ShellFeeder
 
 _OPEN_S = 20.0  # for slow login files
@@ -768,6 +768,6 @@ async def _open_shell(
     if become is None:
         await channel.open(connection, "exec /bin/sh", partial(channel.write, program))
     else:
-        await channel.open_with_sudo(connection, become, "unset LC_ALL; exec /bin/sh")
+        await channel.open_with_sudo(connection, become, f"{RESTORE_LOCALE}; exec /bin/sh")
         channel.write(program)
     return channel
