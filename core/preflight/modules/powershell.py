@@ -97,6 +97,7 @@ from preflight.scripting.failed_output import (
     last_error_line,
     without_credential_values,
 )
+from preflight.scripting.posix import hold_back
 
 _REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
 _FIND_PWSH = (
@@ -105,7 +106,7 @@ _FIND_PWSH = (
 # The script arrives on stdin, so it has no length limit and stays out of process listings. It is
 # stored in a private directory while it runs.
 _RUN = f"""
-{_FIND_PWSH}
+shell=$(eval "$exports"; command -v pwsh || command -v powershell) || {_FIND_PWSH}
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
 trap 'exit 143' TERM HUP INT
@@ -119,7 +120,7 @@ unset CDPATH
 cd -- "$folder" 2>/dev/null || {{ echo '{NO_FOLDER}' >&2; exit 126; }}
 NO_COLOR=1 POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
 export NO_COLOR POWERSHELL_TELEMETRY_OPTOUT POWERSHELL_UPDATECHECK
-"$shell" -NoProfile -NonInteractive -File "$work/start.ps1" "$@" </dev/null
+(eval "$exports"; exec "$shell" -NoProfile -NonInteractive -File "$work/start.ps1" "$@" </dev/null)
 """
 # The script itself stays unchanged, since it may be signed. $? is false if it could not start.
 # Splatting $args would turn -Switch:$false into two arguments. -File splits --url=http://host at
@@ -272,9 +273,10 @@ class PowershellModule(CommandModule):
         wrapper = error_reporter() + _CHECK.replace("MARK", mark) if mark else start_script(params)
         wrapper = wrapper.replace("exit $LASTEXITCODE", _POSIX_EXIT)
         data = script.encode()
-        head = assign(size=len(data), wrapper=wrapper)
+        exports, env = hold_back(env_of(params))
+        head = assign(size=len(data), wrapper=wrapper, exports=exports)
         head += f"set -- {arguments}\nfolder={quote_path(params.working_dir or '.')}\n"
-        return await ctx.exec(head + _RUN, stdin=data, env=env_of(params), stream=not mark)
+        return await ctx.exec(head + _RUN, stdin=data, env=env, stream=not mark)
 
 
 def bind_powershell(args: Args) -> PowershellParams:

@@ -49,11 +49,43 @@ task's `args`:
 ```
 
 A shell such as Bash or Zsh gets the option `-e`, so that it stops at the first command that fails.
-If the program is not installed, the task fails. The program reads the script from a private
-temporary file, which works even if `/tmp` is mounted `noexec`.
+If the program is not installed, the task fails. `#!/usr/bin/env -S` works on every machine, and
+expands `${NAME}`.
+
+The script is stored in a private temporary file, so it can start itself again with `exec "$0"`.
+That second pass gets only the options of the `#!` line. If the temporary folder is full or mounted
+`noexec`, preflight tries the account's runtime folder, `/dev/shm`, `/var/tmp` and the home folder.
+If all are `noexec`, the script still runs, but cannot execute `$0`. A script without a `#!` line
+has no file, and neither has a `#!/bin/sh` script that does not mention `$0`. Over SSH, any script
+of about 90 KB or more needs space in the temporary folder.
 
 The filter `quote` is only for shells. Pass values to other languages in `args`, and pass secrets
-in `env`.
+in `env`. To let a Python script import modules from `working_dir`, set `env: {PYTHONPATH: .}`.
+
+## Compare a task with ssh and sudo
+
+A command starts with the signal settings, environment, locale, umask, limits, open files and folder
+that it has under `ssh HOST COMMAND`, or with `become` under `ssh HOST sudo -u USER COMMAND`. On a
+local target, it gets the project's folder, and the rest from the shell that started preflight. The
+same holds for `preflight exec`, which runs `sh -c COMMAND`, and for a plugin's `run_command`.
+
+A task's `env` applies only to its command. `cmd` and the program of `#!/usr/bin/env` are looked up
+in the task's `PATH`.
+
+These things differ:
+
+- Scripts run in `sh`, and not in the login shell, so that a task means the same on every machine.
+  The shell's own variables, such as `SHLVL`, can therefore differ.
+- There is no terminal and no input, because nobody could answer a prompt.
+- `PREFLIGHT_OP` and `PREFLIGHT_LEADER` are set, so that a cancel finds the command's processes.
+- With `become`, an account other than root gets its session's variables, such as `DISPLAY` and
+  `XDG_RUNTIME_DIR`, because desktop programs and `systemctl --user` need them.
+- If that account cannot enter the start folder, programs such as `find` would fail. Without
+  `working_dir`, the command then starts in an empty, read-only folder, `/tmp/preflight-empty-USER`.
+- The tasks of a run share their login and their sudo, which saves time. A change to `~/.bashrc`
+  may therefore apply only in the next run, and `SUDO_COMMAND` names a shell.
+- If preflight starts in the C locale without `LC_ALL`, Python sets `LC_CTYPE` to a UTF-8 locale,
+  which local commands inherit.
 
 ## Find out why a command failed
 
@@ -103,6 +135,9 @@ fails. A leftover `sleep` or `tail` fails nothing, and neither does a shell that
 those or for a process that keeps running. A cancel or a timeout kills all processes. On other
 systems than Linux, only a daemon that detaches itself, as with `setsid`, keeps running.
 
+If a daemon detaches itself but keeps the task's output, a local target discards its later messages.
+Over SSH, that output closes with the connection, and a later message can then end the daemon.
+
 Nothing restarts such a process after a crash or a reboot. For that, make the program a
 [service](service.md), or an [app](../apps.md) if it has a window.
 
@@ -136,7 +171,7 @@ from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
-from preflight.interfaces.target import SHARES_SHELL, ExecResult
+from preflight.interfaces.target import SHARES_SHELL, Become, ExecResult
 from preflight.launchers import is_launcher
 from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
@@ -166,8 +201,14 @@ from preflight.scripting.failed_output import (
     last_error_line,
     terminal_lines,
 )
-from preflight.scripting.posix import IS_MISSING
-from preflight.scripting.shebang import NO_PROGRAM, launch_script, read_shebang
+from preflight.scripting.posix import IS_MISSING, hold_back
+from preflight.scripting.shebang import (
+    NO_PLACE,
+    NO_PROGRAM,
+    launch_script,
+    needs_file,
+    read_shebang,
+)
 from preflight.scripting.user_session import in_session, session_hint
 from preflight.system.patterns import lazy_pattern
 from preflight.system.terminal_text import without_decoration
@@ -413,13 +454,9 @@ class ShellModule(CommandModule):
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the command. If it cannot start, stderr ends with a marker for the cause."""
-        shebang, stdin = read_shebang(params.script or ""), ctx.run.stdin
-        if shebang and not shebang.is_plain_sh:
-            text, *args = _words(params)
-            launch, stdin = launch_script(shebang, text, args)
-            script = in_session(_enter(params.working_dir) + launch, ctx.become)
-        else:
-            script = in_session(_script(params), ctx.become)
+        stdin = ctx.run.stdin
+        exports, env = hold_back(env)
+        script = _script(params, exports, ctx.become)
         if params.creates is not None and params.unless is None and not ctx.dry_run:
             from preflight.modules.unfinished import exec_marked
 
@@ -427,9 +464,9 @@ class ShellModule(CommandModule):
             ends = _ends_own_mark(params, ctx)
             return await exec_marked(script, path, ctx, stdin=stdin, env=env, ends=ends)
         # Only the guard of a built-in action gets here with a batch. A NUL must fail it alone.
-        if ctx.batch is not None and not stdin and "\0" not in "".join(env.values()):
-            exports = "".join(f"export {name}={shlex.quote(text)}\n" for name, text in env.items())
-            if isinstance(answer := await ctx.batch.join(exports + script), ExecResult):
+        if ctx.batch is not None and not stdin and "\0" not in "".join([*env.values(), exports]):
+            others = "".join(f"export {name}={shlex.quote(text)}\n" for name, text in env.items())
+            if isinstance(answer := await ctx.batch.join(others + script), ExecResult):
                 for line in answer.text.splitlines():
                     ctx.output("out", line)
                 for line in answer.error_text.splitlines():
@@ -478,14 +515,18 @@ def _words(params: ShellParams) -> list[str]:
     return [params.script or params.cmd or "", *map(as_text, params.args)]
 
 
-def _script(params: ShellParams) -> str:
-    command, *args = map(shlex.quote, _words(params))
-    enter = _enter(params.working_dir)
+def _script(params: ShellParams, exports: str, become: Become | None) -> str:
+    prepare = exports + _enter(params.working_dir)
+    prepare = in_session(prepare, become, has_folder=params.working_dir is not None)
+    text, *words = _words(params)
+    if params.script and (shebang := read_shebang(text)) and needs_file(shebang, text):
+        return launch_script(shebang, text, words, prepare)
+    command, args = shlex.quote(text), shlex.join(words)
     if params.script is not None:  # unlike sh -c, eval keeps it out of process listings
-        return f"{enter}set -e -- {' '.join(args)}\neval {command}\n"
+        return f"{prepare}set -e -- {args}\neval {command}\n"
     missing = f"{{ echo {shlex.quote(_NOT_FOUND)} >&2; exit 127; }}"
-    call = " ".join([command, *args])
-    return f"{enter}command -v -- {command} >/dev/null 2>&1 || {missing}\nexec {call}\n"
+    call = shlex.join([text, *words])
+    return f"{prepare}command -v -- {command} >/dev/null 2>&1 || {missing}\nexec {call}\n"
 
 
 def _enter(folder: str | None) -> str:
@@ -505,8 +546,13 @@ def _start_failure(params: ShellParams, result: ExecResult) -> str:
     shebang = read_shebang(params.script or "")
     if shebang and result.exit_code == 127 and last == NO_PROGRAM:
         return (
-            f"the script's #! line names {shebang.program}, which was not found on the target: "
-            "install it, or remove the line if the script is meant for sh"
+            f"the script's #! line names {shebang.written_program}, which was not found on the "
+            "target: install it, or remove the line if the script is meant for sh"
+        )
+    if shebang and result.exit_code == 126 and last == NO_PLACE:
+        return (
+            "cannot store the script, because the temporary folders and the home folder are full "
+            "or read-only: free some space, with a script that has no #! line and so needs no file"
         )
     return folder_failure(params.working_dir, result)
 

@@ -8,7 +8,6 @@ only if the path exists, because otherwise nothing is half made.
 from __future__ import annotations
 
 import secrets
-import shlex
 from collections.abc import Mapping
 
 from msgspec.structs import replace
@@ -20,8 +19,6 @@ from preflight.interfaces.target import ExecResult
 from preflight.module_support.params import quote_path
 from preflight.notes.paths import note_script
 
-# Only the command gets the task's values of these, or the check would not find the mark.
-_OWN_VARIABLES = ("HOME", "XDG_STATE_HOME", "PATH")
 # Process IDs start again at each boot.
 _FUNCTIONS = """\
 pf_boot=; { read -r pf_boot </proc/sys/kernel/random/boot_id || :; } 2>/dev/null
@@ -42,7 +39,10 @@ def mark_functions(path: str) -> str:
 async def exec_marked(
     script: str, path: str, ctx: TaskContext, *, stdin: bytes, env: Mapping[str, str], ends: bool
 ) -> ExecResult:
-    """Mark ``path`` and run a command in one round trip, which also ``ends`` the mark if asked."""
+    """Mark ``path`` and run a command in one round trip, which also ``ends`` the mark if asked.
+
+    ``env`` must be what ``hold_back`` leaves, or the check would not find the mark.
+    """
     marker = f"preflight-not-created-{secrets.token_hex(8)}"
 
     def output(name: Stream, line: str) -> None:
@@ -52,23 +52,21 @@ async def exec_marked(
         if text or not at_marker:
             ctx.output(name, edited(line, text))
 
-    own = [name for name in _OWN_VARIABLES if name in env]
-    exports = "".join(f"export {name}={shlex.quote(env[name])}\n" for name in own)
-    others = {name: value for name, value in env.items() if name not in own}
     if not ends:
-        whole = f"{mark_functions(path)}pf_begin\n{exports}{script}"
-        return await ctx.exec(whole, stdin=stdin, env=others, stream=True)
+        whole = f"{mark_functions(path)}pf_begin\n{script}"
+        return await ctx.exec(whole, stdin=stdin, env=env, stream=True)
     # The outer shell has no stderr while it waits, or it would report a command that was killed.
     # Its trap runs only when the command has ended, so a cancel waits for the command's cleanup.
     whole = f"""{mark_functions(path)}\
 trap 'pf_failed; exit 143' TERM
+trap : INT QUIT
 pf_begin
 {{ (exec 2>&9 9>&-
-{exports}{script}
+{script}
 ); pf_code=$?; }} 9>&2 2>/dev/null
 if [ $pf_code != 0 ]; then pf_failed; exit $pf_code; fi
 pf_done
 pf_exists || echo {marker} >&2
 """
-    result = await replace(ctx, output=output).exec(whole, stdin=stdin, env=others, stream=True)
+    result = await replace(ctx, output=output).exec(whole, stdin=stdin, env=env, stream=True)
     return replace(result, stderr=result.stderr.replace(f"{marker}\n".encode(), b""))

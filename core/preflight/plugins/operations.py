@@ -81,6 +81,7 @@ from preflight.plugins.rpc.messages import (
 from preflight.plugins.rpc.peer import Peer
 from preflight.plugins.rpc.state import describe_too_large
 from preflight.scripting.failed_output import lines_with_secret_parts
+from preflight.scripting.posix import hold_back
 from preflight.scripting.user_session import in_session
 
 T = TypeVar("T")
@@ -391,7 +392,8 @@ class OperationServer:
         if stdin or env:
             self._activity.count(INPUT)
         if ctx.become and ctx.target.info.runtime_kind == "posix-shell":
-            script = in_session(script, ctx.become)
+            exports, env = hold_back(env)
+            script = in_session(exports + script, ctx.become)
         with self._activity.command(params.script, ctx):
             if stream:
                 completed = await run_streamed(script, ctx, keep_bytes, stdin=stdin, env=env)

@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
+
+from preflight.scripting.posix import SCRIPT_FOLDER, SCRIPT_PLACES
+from preflight.system.patterns import lazy_pattern
 
 NO_PROGRAM = "preflight: no such interpreter"
 """The last line on stderr if the program of the ``#!`` line is missing."""
+NO_PLACE = "preflight: no place for the script"
+"""The last line on stderr if no folder can hold the script."""
 
 _LEADING_SPACE = "\ufeff \t\r\n"
 _LINE = re.compile(r"#![ \t]*([\w/.].*)")  # "#!!!" is only a comment
@@ -16,21 +21,62 @@ _SHELL = re.compile(r"(a|ba|da|k|mk|z)?sh[\d.-]*")
 _SHORT_OPTION = re.compile(r"[-+]\w*|--")
 _WRAPPERS = ("env", "busybox")
 _ENV_OPTIONS_WITH_VALUE = ("-u", "--unset", "-C", "--chdir")
+_OWN_PATH = lazy_pattern(r"\$\{?0")
+_ASSIGNMENT = lazy_pattern(r"[A-Za-z_][A-Za-z0-9_]*=")
 
-# The script arrives on stdin, so it stays out of process listings. The program reads it from a
-# private folder, which works where that folder is mounted noexec. The program runs in the
-# background because only `wait` lets the trap remove the script as soon as a cancel arrives.
+# In a word of `env -S`, the name of a variable stands between two NULs, which no script contains.
+# A hyphen follows the name if the variable was quoted, and so makes a word even when it is unset.
+_VARIABLE_MARK = "\0"
+_ENV_SYNTAX = r"\\.|\$\{(?P<name>[A-Za-z_][A-Za-z0-9_]*)\}"
+_IN_DOUBLE_QUOTES = lazy_pattern(_ENV_SYNTAX)
+_OUTSIDE_QUOTES = lazy_pattern(rf"""'[^']*'|"(?:\\.|[^"\\])*"|{_ENV_SYNTAX}""")
+
+# The script is stored in a private folder, in the first place that can hold and execute it. If no
+# place can execute it, the program still reads it, and only `exec "$0"` fails. BusyBox's `test -x`
+# knows nothing of noexec, so the test is to run the file while it is still empty. The owner of a
+# runtime or home folder could swap the script, so those of other accounts are skipped. Where printf
+# is not built in, its arguments would show the script to other accounts.
+#
+# The program runs in the foreground, because `&` would make it ignore SIGINT and SIGQUIT. The traps
+# therefore wait for its end. If that takes a SIGKILL, the kill functions remove the folder.
 _RUN = """\
-pf_folder=$(mktemp -d) || exit 1
-trap 'rm -rf "$pf_folder"' EXIT
+pf_source={source}
+pf_print() {{
+  if PATH=/dev/null printf %s '' 2>/dev/null; then printf %s "$pf_source"; else cat <<END
+$pf_source
+END
+  fi
+}}
+pf_store() {{
+  pf_folder=$1/{folder}$PREFLIGHT_OP
+  mkdir -m 700 "$pf_folder" || {{ pf_folder=; return 1; }}
+  pf_file=$pf_folder/script
+  if true >"$pf_file" && {{ chmod 700 "$pf_file" && "$pf_file" || [ "$2" = readable ]; }}; then
+    pf_print >"$pf_file" && return
+  fi
+  rm -rf "$pf_folder"
+  pf_folder=
+  return 1
+}}
+pf_folder=
+trap '[ -z "$pf_folder" ] || rm -rf "$pf_folder"' EXIT
 trap 'exit 143' TERM HUP INT
-cat >"$pf_folder/script" || exit 1
-if [ "$(wc -c <"$pf_folder/script")" -ne {size} ]; then
-  echo 'the script was truncated in transit and was not run' >&2
-  exit 1
-fi
-{command} "$pf_folder/script" {args} </dev/null &
-wait $!
+for pf_need in executable readable; do
+  for pf_place in {places}; do
+    case $pf_place in
+      "${{TMPDIR:-/tmp}}" | /dev/shm | /var/tmp) ;;
+      *) [ -O "$pf_place" ] || continue ;;
+    esac
+    case $pf_place in /*) ;; *) pf_place=$PWD/$pf_place ;; esac
+    pf_store "$pf_place" $pf_need 2>/dev/null && break 2
+  done
+done
+[ -n "$pf_folder" ] || {{ echo '{no_place}' >&2; exit 126; }}
+trap : INT QUIT
+{{ (exec 2>&9 9>&-
+{start}
+); pf_code=$?; }} 9>&2 2>/dev/null
+exit $pf_code
 """
 
 
@@ -45,6 +91,11 @@ class Shebang(NamedTuple):
     def name(self) -> str:
         """The program without its folder."""
         return _base_name(self.program)
+
+    @property
+    def written_program(self) -> str:
+        """The program as the line has it, for messages."""
+        return _replace_variables(self.program, lambda name: f"${{{name.removesuffix('-')}}}", str)
 
     @property
     def is_shell(self) -> bool:
@@ -84,16 +135,53 @@ def read_shebang(script: str) -> Shebang | None:
     return Shebang(words[:start], words[start], words[start + 1 :])
 
 
-def launch_script(shebang: Shebang, script: str, args: Sequence[str]) -> tuple[str, bytes]:
-    """Return the ``sh`` commands that run ``script`` in its program, and their standard input."""
-    data = script.lstrip(_LEADING_SPACE).encode()
-    command = shebang.command()
-    # The options of env may change where it looks, so env must then report a missing program.
-    is_on_path = len(shebang.wrapper) == 1 and _base_name(command[0]) == "env"
-    needed = shlex.quote(shebang.program if is_on_path else command[0])
-    test = f"command -v -- {needed} >/dev/null 2>&1 || {{ echo '{NO_PROGRAM}' >&2; exit 127; }}\n"
-    run = _RUN.format(size=len(data), command=shlex.join(command), args=shlex.join(args))
-    return test + run, data
+def needs_file(shebang: Shebang, script: str) -> bool:
+    """Return whether the script must run from a file, rather than like one without a ``#!``."""
+    return not shebang.is_plain_sh or _OWN_PATH.search(script) is not None
+
+
+def launch_script(shebang: Shebang, script: str, args: Sequence[str], prepare: str) -> str:
+    """Return the ``sh`` commands that run ``script`` in its program.
+
+    The commands in ``prepare`` set the folder and the variables, for the program alone.
+    """
+    settings = shebang.wrapper[1:]
+    has_variables = any(_VARIABLE_MARK in word for word in settings)
+    if has_variables and all(map(_ASSIGNMENT.match, settings)):
+        # As arguments of env, the values would be visible to other accounts.
+        prepare += f"set -- {_shell_words(shebang.command()[len(shebang.wrapper) :])}\n"
+        prepare += f"export {_shell_words(settings)}\n"
+        needed, command = '"$1"', f'{_shell_words(shebang.wrapper[:1])} "$@"'
+    else:
+        # The options of env may change where it looks, so env must then report a missing program.
+        words = shebang.command()
+        is_on_path = len(shebang.wrapper) == 1 and _base_name(words[0]) == "env"
+        needed = _shell_words([shebang.program if is_on_path else words[0]])
+        command = _shell_words(words)
+    test = f"command -v -- {needed} >/dev/null 2>&1 || {{ echo '{NO_PROGRAM}' >&2; exit 127; }}"
+    return _RUN.format(
+        source=shlex.quote(script.lstrip(_LEADING_SPACE)),
+        folder=SCRIPT_FOLDER,
+        places=SCRIPT_PLACES,
+        no_place=NO_PLACE,
+        start=f'{prepare}{test}\nexec {command} "$pf_file" {shlex.join(args)}',
+    )
+
+
+def _shell_words(words: Sequence[str]) -> str:
+    """Quote words for ``sh``. As in ``env -S``, an unset variable alone makes no word."""
+
+    def expansion(name: str) -> str:
+        return f'"${{{name}}}"' if name.endswith("-") else f'${{{name}+"${name}"}}'
+
+    return " ".join(_replace_variables(word, expansion, shlex.quote) or "''" for word in words)
+
+
+def _replace_variables(
+    word: str, variable: Callable[[str], str], text: Callable[[str], str]
+) -> str:
+    parts = enumerate(word.split(_VARIABLE_MARK))
+    return "".join(variable(part) if index % 2 else text(part) for index, part in parts if part)
 
 
 def _base_name(path: str) -> str:
@@ -103,9 +191,18 @@ def _base_name(path: str) -> str:
 def _split_like_env(text: str) -> list[str]:
     """Split the argument of ``env -S`` here, because not every ``env`` has that option."""
     try:
-        return shlex.split(text)
+        return shlex.split(_OUTSIDE_QUOTES.sub(_translate_env_syntax, text))
     except ValueError:  # an unclosed quotation mark, which the program then reports
         return text.split()
+
+
+def _translate_env_syntax(found: re.Match[str], suffix: str = "") -> str:
+    """Mark a variable, or resolve an escape that ``env -S`` has and ``shlex`` does not."""
+    if found["name"]:
+        return f"{_VARIABLE_MARK}{found['name']}{suffix}{_VARIABLE_MARK}"
+    if found[0].startswith('"'):
+        return _IN_DOUBLE_QUOTES.sub(lambda inner: _translate_env_syntax(inner, "-"), found[0])
+    return {r"\$": "$", r"\_": " "}.get(found[0], found[0])
 
 
 def _program_index(words: Sequence[str]) -> int:

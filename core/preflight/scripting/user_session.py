@@ -2,11 +2,14 @@
 
 sudo sets none of their variables. They are looked up for each command, in its own script, because
 an earlier task may have started or restarted the session.
+
+sudo also keeps the current folder, even if the account cannot enter it.
 """
 
 from __future__ import annotations
 
 import re
+import shlex
 
 from preflight.advice import Advice
 from preflight.interfaces.target import Become
@@ -37,6 +40,19 @@ _ENTER = r"""eval "$(
   done
 )"
 """
+# The empty folder is read-only, so that writing to a relative path still fails instead of ending up
+# where nobody looks. It stays, because a daemon may be using it. Anybody can create that name, so
+# the test is repeated once the folder is entered, and can no longer be swapped for a link.
+_LEAVE_CLOSED_FOLDER = """\
+pf_is_locked() {{ [ -d "$1" ] && [ ! -L "$1" ] && [ -O "$1" ] && [ ! -w "$1" ]; }}
+[ -x . ] || for pf_empty in /tmp/{name} /dev/shm/{name} /var/tmp/{name}; do
+  [ -e "$pf_empty" ] || mkdir -m 500 "$pf_empty" 2>/dev/null || :
+  pf_is_locked "$pf_empty" || continue
+  cd "$pf_empty" && pf_is_locked . && break
+  echo "$pf_empty was replaced while it was entered" >&2
+  exit 126
+done
+"""
 _NO_DISPLAY = re.compile(r"(?i)(can't|cannot|unable to|failed to) (open|connect to) display")
 _NO_SERVICES = re.compile(
     r"""Failed\ to\ connect\ to\ (user\ scope\ bus|bus:\ (No\ medium|\$DBUS))
@@ -45,9 +61,15 @@ _NO_SERVICES = re.compile(
 )
 
 
-def in_session(script: str, become: Become | None) -> str:
-    """Return ``script`` with the session's variables, if it becomes an account other than root."""
-    return _ENTER + script if _account(become) else script
+def in_session(script: str, become: Become | None, *, has_folder: bool = False) -> str:
+    """Return ``script`` with the session's variables, if it becomes an account other than root.
+
+    Unless the script ``has_folder`` of its own, it leaves a folder that the account cannot enter.
+    """
+    if not (user := _account(become)):
+        return script
+    leave = _LEAVE_CLOSED_FOLDER.format(name=shlex.quote(f"preflight-empty-{user}"))
+    return ("" if has_folder else leave) + _ENTER + script
 
 
 def session_hint(stderr: str, become: Become | None) -> str:

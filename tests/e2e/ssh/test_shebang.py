@@ -1,4 +1,4 @@
-"""Scripts with a ``#!`` line, over a real sshd, with sudo and a ``noexec`` temporary folder."""
+"""Scripts with a ``#!`` line, over a real sshd, with sudo and ``noexec`` temporary folders."""
 
 from __future__ import annotations
 
@@ -37,11 +37,13 @@ CANCEL_S = 0.25
 
 @pytest.fixture(scope="module")
 def server() -> Iterator[Sshd]:
-    """A server in whose mount namespace /tmp is noexec."""
+    """A server in whose mount namespace every temporary folder is noexec."""
     with sshd() as running:
         namespace = os.readlink(f"/proc/{running.process.pid}/ns/mnt")
         assert namespace != os.readlink("/proc/self/ns/mnt")
-        mount = "mount --bind /tmp /tmp && mount -o remount,bind,noexec /tmp"
+        mount = """for place in /tmp /dev/shm /var/tmp /run; do
+            mount --bind $place $place && mount -o remount,bind,noexec $place || exit
+        done"""
         enter = ["nsenter", "--mount", f"--target={running.process.pid}"]
         subprocess.run([*enter, "sh", "-c", mount], check=True)
         yield running

@@ -31,6 +31,7 @@ from preflight.plugins.verify.targets import (
     command_result,
 )
 from preflight.project.playbook.ad_hoc import NO_USER_ON_WINDOWS
+from preflight.scripting.posix import hold_back
 from preflight.scripting.user_session import in_session
 
 T = TypeVar("T")
@@ -117,7 +118,8 @@ class _Machine(LocalTarget):
         self, script: str, stdin: bytes = b"", env: Mapping[str, str] | None = None
     ) -> dict[str, object]:
         if self._ctx.become is not None and self.info.runtime_kind == "posix-shell":
-            script = in_session(script, self._ctx.become)
+            exports, env = hold_back(env)
+            script = in_session(exports + script, self._ctx.become)
         result = self._wait(self._ctx.exec(script, stdin=stdin, env=env))
         return command_result(result.text, result.error_text, result.exit_code)
 

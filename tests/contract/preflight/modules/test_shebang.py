@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import subprocess
 import sys
 from pathlib import Path
 
@@ -60,11 +61,6 @@ async def test_missing_program_fails_the_task(bench: Workbench, line: str) -> No
     assert not (bench.folder / "ran").exists()
 
 
-async def test_plain_sh_needs_no_temporary_folder(bench: Workbench) -> None:
-    await bench.apply("shell", script="#!/bin/sh\necho ran", env={"TMPDIR": "/no/such"})
-    assert bench.lines == [("out", "ran")]
-
-
 async def test_windows_refuses_any_program_but_powershell(bench: Workbench) -> None:
     with pytest.raises(ModuleError, match="on Windows a script runs in PowerShell"):
         await WindowsShell().check({"script": "#!/bin/sh\nrm a"}, bench.ctx)
@@ -80,3 +76,44 @@ async def test_nohup_in_a_bash_script_keeps_a_program_that_undoes_it(bench: Work
         assert (bench.lines, len(sleepers(seconds))) == ([], 1)
     finally:
         kill_and_wait(*sleepers(seconds))
+
+
+@pytest.mark.parametrize("line", ["#!/bin/sh", "#!/bin/bash"])
+async def test_script_can_run_itself_again(bench: Workbench, line: str) -> None:
+    await bench.apply("shell", script=f'{line}\n[ "$1" ] || exec "$0" again\necho "$1"')
+    assert bench.lines == [("out", "again")]
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "A=x:${WORD}:${UNSET} PROGRAM",
+        "-u WORD A=${WORD} PROGRAM",
+        "A='${WORD}' PROGRAM ${WORD} ${UNSET} ${EMPTY} \"${UNSET}\"",
+        r"""PROGRAM "it's ${WORD}" \${WORD} "\${WORD}" a\_b "a\_b" '\_' """,
+        "${FOLDER}/show ${WORD}${WORD}",
+    ],
+)
+async def test_variables_are_expanded_as_env_does_it(bench: Workbench, words: str) -> None:
+    program, file = bench.folder / "show", bench.folder / "file"
+    show = 'echo "A=$A"; while [ $# -gt 1 ]; do printf "[%s]\\n" "$1"; shift; done'
+    program.write_text(f"#!/bin/sh\n{show}\n")
+    file.write_text(f"#!/usr/bin/env -S {words.replace('PROGRAM', '${FOLDER}/show')}\n")
+    program.chmod(0o755)
+    file.chmod(0o755)
+    env = {"WORD": "a  '$(b)' *", "EMPTY": "", "FOLDER": str(bench.folder)}
+    await bench.apply("shell", script=file.read_text(), env=env)
+    expected = subprocess.check_output([file], env=env, text=True)
+    assert [text for _, text in bench.lines] == expected.splitlines()
+
+
+async def test_expanded_value_is_no_argument_of_env(bench: Workbench) -> None:
+    (env := bench.folder / "env").write_text('#!/bin/sh\necho "$A" "$1"\n')
+    env.chmod(0o755)
+    await bench.apply("shell", script=f"#!{env} -S A=${{WORD}} bash\n", env={"WORD": "secret"})
+    assert bench.lines == [("out", "secret bash")]
+
+
+async def test_missing_program_is_named_with_its_variable(bench: Workbench) -> None:
+    with pytest.raises(NotStartedError, match=r"names \$\{HOME\}/no-such, which was not found"):
+        await bench.apply("shell", script="#!/usr/bin/env -S ${HOME}/no-such\n")
