@@ -1,0 +1,4 @@
+inventory:
+  hosts:
+    - {name: here, transport: local}
+    - {name: lobby, address: 127.0.0.1, port: 2201, username: deploy}
