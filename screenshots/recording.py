@@ -31,6 +31,7 @@ SIZE = (132, 37)
 FOLDER = Path(__file__).absolute().parent
 MAX_SECONDS, MAX_BYTES = 30, 1_500_000
 _TEXT_COLOURS = 96
+ANSWERS_PICTURE = "answers.svg"
 HOME_PICTURE, HOME_KEYS = "home.svg", "down down down"
 """It shows a fixed scene, because the demo has no offline machine, and only one account."""
 
@@ -115,7 +116,7 @@ async def record_answers() -> None:
     async with open_app(create_app(Shot("answers")), (80, 20)) as ui:
         await ui.sees("Answers")
         await ui.press("down")
-        _save_svg(ui.app, "answers.svg")
+        _save_svg(ui.app, ANSWERS_PICTURE)
 
 
 def _save_svg(app: ConsoleApp, name: str) -> None:

@@ -16,7 +16,14 @@ from preflight_tui.demo import fleet
 from preflight_tui.demo.exhibits import draw_exhibits
 from preflight_tui.demo.launcher import Player
 from preflight_tui.demo.scenes import SCENES
-from screenshots.recording import FOLDER, HOME_PICTURE, MAX_BYTES, MAX_SECONDS, STOPS
+from screenshots.recording import (
+    ANSWERS_PICTURE,
+    FOLDER,
+    HOME_PICTURE,
+    MAX_BYTES,
+    MAX_SECONDS,
+    STOPS,
+)
 from screenshots.wall import WALL_PICTURE
 from tests.support.command import preflight
 
@@ -78,6 +85,6 @@ def test_the_help_names_every_scenario_and_few_flags():
 def test_the_tour_takes_every_published_picture_and_its_recording_is_short():
     pictures = {path.name for path in FOLDER.iterdir() if path.suffix in (".svg", ".png")}
     of_stops = {stop.picture for stop in STOPS if stop.picture}
-    assert pictures == {HOME_PICTURE, WALL_PICTURE.name, *of_stops}
+    assert pictures == {ANSWERS_PICTURE, HOME_PICTURE, WALL_PICTURE.name, *of_stops}
     assert sum(stop.seconds for stop in STOPS) < MAX_SECONDS
     assert (FOLDER / "tour.gif").stat().st_size < MAX_BYTES
