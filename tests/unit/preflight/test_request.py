@@ -62,7 +62,8 @@ def test_every_request_field_is_saved(tmp_path: Path) -> None:
         ignored_warnings=["never_tag"],
         rollout=RolloutOptions(waves="1,rest", soak="2m", max_failed=1),
     )
-    unsaved = {"stdin"}  # a run with an input cannot be retried
+    # A run with an input cannot be retried, and `withheld` is derived from the saved overrides.
+    unsaved = {"stdin", "withheld"}
     assert all(getattr(request, name) for name in {*Request.__struct_fields__} - unsaved)
     assert read_back(request, tmp_path) == request
 

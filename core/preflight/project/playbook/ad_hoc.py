@@ -12,7 +12,11 @@ from preflight.events.masking import truncate
 from preflight.events.masking.names import is_sensitive_name
 from preflight.parsing.nested import as_dict, as_list, texts_in
 from preflight.project.playbook.model import Playbook
-from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMAND_ID
+from preflight.project.playbook.task_keys import (
+    POWERSHELL_COMMAND_ID,
+    SH_COMMAND_ID,
+    USER_GUARD_NAME,
+)
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.tags import as_literal, from_literal, is_template
 
@@ -50,7 +54,7 @@ def become_unless_windows() -> dict[str, object]:
 def user_guard() -> dict[str, object]:
     """Return a task that refuses ``--become-user`` on a target that turns out to be Windows."""
     refusal = {"that": f"not ({_IS_WINDOWS})", "fail_msg": NO_USER_ON_WINDOWS}
-    return {"name": "--become-user", "assert": refusal}
+    return {"name": USER_GUARD_NAME, "assert": refusal}
 
 
 def implies_windows(transport: str) -> bool | None:

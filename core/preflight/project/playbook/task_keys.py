@@ -9,6 +9,7 @@ _MAX_KEY = 80  # characters; kept short because every event carries a key
 
 SH_COMMAND_ID = "preflight-one-off-sh"
 POWERSHELL_COMMAND_ID = "preflight-one-off-powershell"
+USER_GUARD_NAME = "--become-user"  # the task that refuses this flag on Windows
 
 
 def key_text(name: str, task_id: str) -> str:

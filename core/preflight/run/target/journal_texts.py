@@ -9,7 +9,11 @@ from msgspec.structs import replace
 from preflight.notes.storage import JournalEntry, JournalTask
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.program_names import program_of
-from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMAND_ID
+from preflight.project.playbook.task_keys import (
+    POWERSHELL_COMMAND_ID,
+    SH_COMMAND_ID,
+    USER_GUARD_NAME,
+)
 from preflight.run.target.outcomes import Outcomes
 
 
@@ -19,8 +23,7 @@ def opening_entry(
     """Add the program of a one-off command, whose task is named after the whole command line."""
     if entry.playbook or not tasks:
         return replace(entry, playbook=mask(entry.playbook))
-    # An assertion may come first, to refuse --become-user on Windows.
-    task = next((task for task in tasks if task.module != "assert"), tasks[0])
+    task = next((task for task in tasks if task.name != USER_GUARD_NAME), tasks[0])
     is_command = task.id in (SH_COMMAND_ID, POWERSHELL_COMMAND_ID)
     return replace(entry, program=program_of(mask(task.name)) if is_command else task.module)
 

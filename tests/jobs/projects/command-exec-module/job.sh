@@ -3,7 +3,7 @@
 machine lobby 2201
 apply site.yml
 mkdir -p staging/films
-cd staging
+cd staging || exit
 echo volume=70 >player.conf
 echo film >films/a.mp4
 everywhere() { preflight exec -t all --become --module "$@"; }
