@@ -231,10 +231,10 @@ def _skip_whitespace(text: str, i: int) -> int:
 
 def _skip_container(text: str, start: int) -> int:
     """Return the end index of the object or array at ``start``, without decoding it."""
-    flat = r'(?:[^"{}\[\]]++|"(?:[^"\\]++|\\.)*+")*+'
-    inner = rf"{flat}(?:[{{\[]{flat}[}}\]]{flat})*+"
+    flat = r'(?>[^"{}\[\]]++|"(?>[^"\\]++|\\.)*+")*+'
+    inner = rf"{flat}(?>[{{\[]{flat}[}}\]]{flat})*+"
     # Skip values up to two levels deep in one match: large frames hold many small values.
-    step = re.compile(rf"{flat}(?:[{{\[]{inner}[}}\]]{flat})*+([{{}}\[\]])", re.DOTALL).match
+    step = re.compile(rf"{flat}(?>[{{\[]{inner}[}}\]]{flat})*+([{{}}\[\]])", re.DOTALL).match
     depth, i = 1, start + 1
     while depth:
         bracket = step(text, i)

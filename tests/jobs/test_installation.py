@@ -1,8 +1,10 @@
-"""What users install works: the wheel, outside the checkout, with unpinned dependencies."""
+"""What users install works: the wheel, outside the checkout, with unpinned dependencies.
+
+It runs on the system's Python, as it does for a user who has no other.
+"""
 
 import shlex
 import subprocess
-import sys
 
 from tests.support.isolation import with_package_registry
 from tests.support.jobs import JOBS, needs_sandbox, run_job
@@ -20,7 +22,7 @@ def test_installed_wheel_runs_the_demo_a_login_a_plugin_and_a_cancel(tmp_path_fa
 
     uv("build", "--wheel", "--out-dir", folder, ROOT)
     (wheel,) = folder.glob("*.whl")
-    uv("venv", "--python", sys.executable, "venv")
+    uv("venv", "--python", "/usr/bin/python3", "venv")  # older than the Python of the other tests
     uv("pip", "install", "--python", "venv", "--upgrade", wheel)
 
     command = shlex.quote(str(folder / "venv/bin/preflight"))

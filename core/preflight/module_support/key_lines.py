@@ -14,9 +14,9 @@ from typing import NamedTuple
 # More tolerant than sshd, so that a broken line is recognized and can be replaced or removed.
 _KEY = r"(?P<type>(?:ssh|ecdsa|sk|rsa)-\S{1,64})\s+(?P<data>[A-Za-z0-9+/]+=*)"
 _LINE = re.compile(
-    r'(?:(?P<options>(?:\\"|"(?:\\"|[^"])*+"|[^\s"])++)\s+)??' + _KEY + r"(?P<comment>\s.*)?"
+    r'(?:(?P<options>(?>\\"|"(?>\\"|[^"])*+"|[^\s"])++)\s+)??' + _KEY + r"(?P<comment>\s.*)?"
 )
-_OPTION = re.compile(r'(?P<name>[\w-]*)(?:="(?P<value>(?:\\"|[^"])*+)")?(?:,|$)')
+_OPTION = re.compile(r'(?P<name>[\w-]*)(?:="(?P<value>(?>\\"|[^"])*+)")?(?:,|$)')
 _FLAG = re.compile(
     r"|restrict|cert-authority"
     r"|(no-)?((port|agent|x11)-forwarding|(touch|verify)-required|pty|user-rc)"

@@ -13,7 +13,7 @@ REGEX_TIMEOUT_S = 2
 
 # Escapes and quantifiers come first, so a match of "{" alone is a literal brace.
 _BRACE_TOKEN = re.compile(r"\\[NpP]\{|\\.|\{[0-9]*,?[0-9]*\}|\{", re.DOTALL)
-_REPEAT_TOKEN = re.compile(r"\\.|\[(?:\\.|[^\]\\])*+\]|[()]|\{([0-9]{1,20}),?[0-9]*\}", re.DOTALL)
+_REPEAT_TOKEN = re.compile(r"\\.|\[(?>\\.|[^\]\\])*+\]|[()]|\{([0-9]{1,20}),?[0-9]*\}", re.DOTALL)
 _MAX_REPEATS = 100_000
 _ESCAPE = re.compile(r"\\([0-9]+|.)", re.DOTALL)
 _OCTAL = re.compile(r"0[0-7]{2}")

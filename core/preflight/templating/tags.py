@@ -21,13 +21,13 @@ _ESCAPED_TAGS = {"{%": "{{ '{%' }}", "{#": "{{ '{#' }}"}
 _WORDS = "if|elif|else|endif|for|endfor|set|raw|macro|include|filter|with"
 # Other languages have these too, so they are tags only in a string with one of the words above.
 _OTHER_WORDS = "end(?:set|macro|filter|with|block|call)|import|from|extends|block|call"
-_STRING = r"""(?:'(?:\\.|[^'\\])*+'|"(?:\\.|[^"\\])*+")"""
+_STRING = r"""(?:'(?>\\.|[^'\\])*+'|"(?>\\.|[^"\\])*+")"""
 _PART = lazy_pattern(
-    rf"\{{\{{(?:{_STRING}|(?!\}}\}}|\{{\{{).)*+\}}\}}"
+    rf"\{{\{{(?>{_STRING}|(?!\}}\}}|\{{\{{).)*+\}}\}}"
     r"|\{%(?P<raw>[-+]?\s*raw\s*[-+]?)%\}(?P<text>.*?)\{%(?P<endraw>[-+]?\s*endraw\s*[-+]?)%\}"
-    r"|(?<!\$)\{#(?P<comment>[\s-](?:(?!#\}|\{#[\s-]).)*+)#\}"
+    r"|(?<!\$)\{#(?P<comment>[\s-](?>(?!#\}|\{#[\s-]).)*+)#\}"
     rf"|\{{%(?P<tag>[-+]?\s*(?:(?P<word>{_WORDS})|{_OTHER_WORDS})\b"
-    rf"(?:{_STRING}|(?!%\}}|\{{%).)*+)%\}}",
+    rf"(?>{_STRING}|(?!%\}}|\{{%).)*+)%\}}",
     re.DOTALL,
 )
 

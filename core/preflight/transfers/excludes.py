@@ -23,7 +23,7 @@ _NEVER_SYNCED = (
     *sorted(IGNORED_FOLDERS),
     *(".preflight-*", "lost+found", "System Volume Information", "$RECYCLE.BIN"),
 )
-_ONE_CHARACTER = re.compile(r"\?|\[([!^]?+)(\]?+(?:\[:\w+:\]|[^]])*+)\]")
+_ONE_CHARACTER = re.compile(r"\?|\[([!^]?+)(\]?+(?>\[:\w+:\]|[^]])*+)\]")
 _CLASSES = {
     "[:alnum:]": "a-z0-9",
     "[:alpha:]": "a-z",

@@ -69,7 +69,7 @@ from preflight.transfers.tree import (
 _MAX_ARGUMENTS = 500
 _LONG_REQUEST_BYTES = 16 * 1024  # a shorter script or input is not worth starting gzip
 _GZIP_MAGIC = b"\x1f\x8b"
-_ONLY_VANISHED = re.compile(r"((find|stat): .*\./.*: No such file or directory\n)++")
+_ONLY_VANISHED = re.compile(r"(?>(find|stat): .*\./.*: No such file or directory\n)++")
 _KINDS: dict[int, Kind] = {stat.S_IFREG: "file", stat.S_IFDIR: "directory", stat.S_IFLNK: "link"}
 
 # enter changes to a real path, and fails if a link has taken the place of any part of it.

@@ -15,6 +15,7 @@ cp /tmp/stolen.pub /etc/ssh/revoked_host_keys
 ssh lobby true
 apply site.yml
 prints 'Welcome to lobby' on lobby cat /etc/motd
+mentions 'lobby: I am lobby' preflight exec -q -t lobby --template -- echo 'I am {{ target.name }}'
 
 # A cancel stops the command on the machine.
 preflight apply slow.yml &
