@@ -32,6 +32,7 @@ from msgspec.structs import replace
 
 from preflight.errors import ErrorParts, Reason
 from preflight.events import TargetFinished, TaskFinished, TaskStarted
+from preflight.events.masking import truncate
 from preflight.events.types import Basis
 from preflight.history.findings import Cause
 from preflight.interfaces.transfers import CONNECTION_LOST
@@ -128,7 +129,7 @@ class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
     name: str
     at: str
     run_id: str
-    playbook: str = ""  # empty in the ledgers of earlier releases
+    playbook: str = ""  # empty for ``exec --module``, and in the ledgers of earlier releases
 
 
 class Run(NamedTuple):
@@ -159,7 +160,7 @@ def summarize_error(task: TaskFinished) -> str:
 
 
 def _first_line(error: str) -> str:
-    return error.partition("\n")[0][:_MAX_ERROR_CHARS]
+    return truncate(error.partition("\n")[0], _MAX_ERROR_CHARS)
 
 
 def keys_checksum(keys: Iterable[str]) -> int:
@@ -208,10 +209,22 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
                     del self.evidence[identity]
         if event.basis is not None:
             self._add(replace(_entry_for(run, event), differs=True, incomplete=Cause.DIED))
-            for claim, value in event.claims.items():
-                self.writes[claim] = Write(
-                    value, self.step, event.name, event.ts, run.run_id, run.playbook
-                )
+            self._add_writes(event, event.name, run.run_id, run.playbook)
+
+    def begin_module(self, run: Run, event: TaskStarted, command: str) -> None:
+        """Record only the writes of a module that ``command`` applies without a playbook."""
+        self.step += 1
+        self._add_writes(event, command, run.run_id, "")
+
+    def finish_module(self, run: Run, event: TaskFinished) -> None:
+        """Forget the values that such a module has set out to write, unless it has completed."""
+        if event.status in ("failed", "cancelled") or event.sources_changed:
+            for step in {each.step for each in self.writes.values() if each.run_id == run.run_id}:
+                self._forget_written_values(step)
+
+    def _add_writes(self, event: TaskStarted, name: str, run_id: str, playbook: str) -> None:
+        for claim, value in event.claims.items():
+            self.writes[claim] = Write(value, self.step, name, event.ts, run_id, playbook)
 
     def finish_task(self, run: Run, event: TaskFinished) -> None:
         """Record a task's result. The first branch that applies decides."""

@@ -45,6 +45,7 @@ from preflight.events import (
     Verdict,
     decode,
 )
+from preflight.events.masking import truncate
 from preflight.events.old_records import RecordUpgrade
 from preflight.events.types import timestamp
 from preflight.events.warning_gate import LEAVING_ALONE, was_left_alone
@@ -290,11 +291,16 @@ def _unread_records(
         sizes[key] = offset = cache.record_sizes.get(key, 0)
         with suppress(OSError):
             size = run.record.stat().st_size
-            if size > offset and run.is_script:  # a one-off command is not part of the history
+            if size > offset and run.is_script and not _applies_module(run.started):
                 sizes[key] = size
             elif size > offset:
                 readers[key] = _Reader(project, run, run.started, offset)
     return sizes, readers
+
+
+def _applies_module(script: RunStarted) -> bool:
+    """Return whether a one-off command may declare writes. No more of it enters the history."""
+    return script.mode == "apply" and not script.playbook.startswith("!")
 
 
 def _without_confirmations(cache: _Cache) -> bytes:
@@ -363,6 +369,7 @@ class _Reader:
             has_tags=bool(request.tags or request.skip_tags or request.is_missing),
         )
         self.started = started
+        self.is_script = past.is_script
         self.ended_at = (
             past.finished.ts if past.finished else timestamp(past.record.stat().st_mtime)
         )
@@ -423,6 +430,9 @@ class _Summary:
     def add(self, reader: _Reader, event: Event) -> None:
         """Merge one event into the history of each target that it concerns."""
         run = reader.run
+        if reader.is_script:
+            self._add_module_event(reader, event)
+            return
         if run.plugin_digests and isinstance(event, TaskStarted | TaskFinished) and event.basis:
             digest = run.plugin_digests.get(event.module, "")
             event = replace(event, basis=with_plugin(event.basis, digest))
@@ -458,6 +468,12 @@ class _Summary:
             self._settle_halts(reader, event)
         elif isinstance(event, RunStarted) and examines_tasks:
             self._begin_run(run, event, reader.groups)
+
+    def _add_module_event(self, reader: _Reader, event: Event) -> None:
+        if isinstance(event, TaskStarted) and event.claims:
+            self._ledger(event.target).begin_module(reader.run, event, reader.started.playbook)
+        elif isinstance(event, TaskFinished) and event.target in self._targets:
+            self._ledger(event.target).finish_module(reader.run, event)
 
     def encode_ledgers(self) -> None:
         for target, ledger in self._ledgers.items():
@@ -674,4 +690,4 @@ class _Summary:
 
 
 def _first_line(text: str) -> str:
-    return text.partition("\n")[0][:_MAX_MESSAGE_CHARS]
+    return truncate(text.partition("\n")[0], _MAX_MESSAGE_CHARS)
