@@ -7,6 +7,7 @@ has no mode to go by: its old value is hidden in any project that has or had sec
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Callable
 
@@ -17,6 +18,7 @@ from preflight.events import Change
 from preflight.events.masking import MASK, Secrets
 from preflight.events.masking.credentials import has_credential
 from preflight.interfaces.module import Args, TaskContext
+from preflight.parsing.nested import texts_in
 from preflight.warnings import NamedWarning, Warn
 
 _CONTENT_PARAMS = ("content", "line", "block", "replace")
@@ -43,6 +45,20 @@ def without_hidden_content(args: Args, public_content: Callable[[Args], Args] | 
     if not is_private and args.get("show_diff") is not False:
         return args
     return {**args, **{name: MASK for name in _CONTENT_PARAMS if args.get(name)}}
+
+
+def has_private_text(params: Args, public_content: Callable[[Args], Args] | None) -> bool:
+    """Return whether unrendered params spell out anything that a diff would hide."""
+    shown = without_hidden_content(params, public_content)
+    withheld = [value for name, value in params.items() if shown[name] is not value]
+    if any(_spelled_out(str(value)).strip() for value in withheld):
+        return True
+    return any(has_credential(_spelled_out(text)) for text in texts_in(params))
+
+
+def _spelled_out(text: str) -> str:
+    """Leave out what only refers to a variable or a secret."""
+    return re.sub(r"\{\{[^{}]*\}\}|\Asecret:[\w.-]+\Z", "\n", text)
 
 
 def is_sensitive(text: str, ctx: TaskContext) -> bool:

@@ -77,6 +77,7 @@ from preflight.history.changes.filling import fill_change_list, needed_by_change
 from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.interfaces.target import Target
+from preflight.modules import BUILTINS
 from preflight.plan.action_mistakes import FOR_ONE_MACHINE
 from preflight.plan.secrets import login_secrets
 from preflight.plugins.inspection import Inspector
@@ -86,6 +87,7 @@ from preflight.plugins.trace import WireTrace
 from preflight.project.checkout import Checkout
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.ad_hoc import NOT_KEPT, has_secret
+from preflight.project.playbook.model import Playbook
 from preflight.records.gallery import Gallery
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.records.run_folders import (
@@ -98,6 +100,7 @@ from preflight.records.run_folders import (
     record_order,
     runs_folder,
 )
+from preflight.redaction import has_private_text
 from preflight.request import REQUEST_NAME, forget_request, save_request, withheld_names
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
@@ -455,7 +458,7 @@ class Engine:
     def _discard_command_with_secret(self) -> None:
         """Erase the stored text of a one-off command if it has a secret. The plans keep it."""
         playbook = self._prepared.playbook
-        if has_secret(playbook, self.bus.mask):
+        if has_secret(playbook, self.bus.mask) or _has_private_params(playbook):
             try:
                 atomic_write(playbook.path, NOT_KEPT)
             except OSError as exc:
@@ -779,3 +782,14 @@ def _user() -> str:
         return getpass.getuser()
     except (KeyError, OSError):
         return ""
+
+
+def _has_private_params(playbook: Playbook) -> bool:
+    """Return whether the params of ``exec --module`` or ``plugin run`` have private text."""
+    if playbook.name.startswith("!"):  # a shell command, whose text is no diff
+        return False
+    for task in playbook.tasks:
+        builtin = BUILTINS.get(task.module)
+        if has_private_text(task.params, builtin.public_content if builtin else None):
+            return True
+    return has_private_text(playbook.plugins, None)
