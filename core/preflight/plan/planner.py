@@ -37,7 +37,7 @@ from preflight.templating.inventory import Inventory
 from preflight.templating.scope import TargetNames
 from preflight.templating.tags import is_template
 
-_FACTS = re.compile(r"\b(facts|env)\b")
+_FACTS = re.compile(r"\b(facts(?!\.os\.family\b)|env)\b")  # the login knows the family
 
 
 class PlannedModule(Protocol):
@@ -63,7 +63,8 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     ``skipped_by_tag`` holds the keys of tasks excluded by tags; their dependents still run.
     ``dormant`` holds those of them that have the tag ``never``, so that no plain run includes them.
     ``modules`` maps each module to ``builtin`` or ``plugin``. ``needs_facts`` is set if a template
-    may use ``facts`` or ``env``. ``own_facts`` holds the commands of the project's custom facts.
+    may use ``env``, or any fact but ``facts.os.family``. ``own_facts`` holds the commands of the
+    project's custom facts.
 
     ``health`` holds the health checks that this run evaluates after the tasks. A target
     ``in_waves`` evaluates them before as well, and begins only if its rollout admits it.

@@ -468,7 +468,7 @@ class TargetRun:
 
     async def _build_scope(self, target: Target) -> Scope:
         """Build the template scope, gathering facts only if a template needs them."""
-        facts: dict[str, object] = {}
+        facts: dict[str, object] = {"os": {"family": target.info.family}}
         failed_facts: dict[str, str] = {}
         if self._plan.needs_facts:
             facts = await collect_facts(target, self._plan.own_facts, failed_facts.__setitem__)
