@@ -119,6 +119,11 @@ class PreflightError(Exception):
         return self
 
 
+def is_generated(playbook: str) -> bool:
+    """Return whether a playbook was written for a one-off command, and so is no place to look."""
+    return _ONE_OFF_PLAYBOOK.search(playbook) is not None
+
+
 class Problem:
     """An error or warning about user input, with its source location if known."""
 
@@ -134,7 +139,7 @@ class Problem:
         self.pointer = pointer
 
     def __str__(self) -> str:
-        if _ONE_OFF_PLAYBOOK.search(self.file):  # generated from a command, so no place to look
+        if is_generated(self.file):
             within_task = re.sub(r"^/tasks/\d+", "", self.pointer)
             return str(Problem(self.message, pointer=within_task))
         location = self.file

@@ -216,7 +216,7 @@ def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
     ``--trace-wire`` and ``--allow-offline`` are not inherited. Raises :class:`ConfigError`.
     """
     request = load_request(run.folder)
-    if run.is_script and _is_erased((request.folder or run.folder) / request.playbook):
+    if run.is_script and is_erased((request.folder or run.folder) / request.playbook):
         problem = "its command contained a secret, and was not kept: enter it again"
         raise ConfigError(f"run {run.run_id} can't be retried: {problem}")
     if request.stdin is not None:
@@ -264,7 +264,7 @@ def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
     )
 
 
-def _is_erased(playbook: Path) -> bool:
+def is_erased(playbook: Path) -> bool:
     with contextlib.suppress(OSError):  # loading the playbook reports it
         return playbook.read_bytes() == NOT_KEPT
     return False

@@ -113,6 +113,10 @@ def _targets() -> Candidates:
     yield from ((group, "group") for group in project.groups)
 
 
+def _selectors() -> Candidates:
+    return [*_targets(), ("all", "every target")]
+
+
 def _waves() -> Candidates:
     from preflight.project.rollout import REST
 
@@ -213,9 +217,9 @@ def _runs() -> Candidates:
 _LISTS: dict[str, Callable[[], Candidates]] = {
     "--fact": _facts,
     "--ignore-warning": _warnings,
-    "--target": _targets,
+    "--target": _selectors,
     "--waves": _waves,
-    "TARGET": _targets,
+    "TARGET": _selectors,
 }
 """Like ``_PROVIDERS``, for the arguments that take several values with commas between them."""
 

@@ -72,7 +72,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     add_module_flags(parser)
     add_variable_flags(parser)
     add_plugin_flags(parser)
-    add_run_flags(parser)
+    add_run_flags(parser, only_prints=True)
     parser.set_defaults(shows_output=True)
 
 

@@ -16,7 +16,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_playbook_flags(parser, nargs="?")
     add_bundle_flags(parser)
-    add_run_flags(parser)
+    add_run_flags(parser, only_prints=True)
 
 
 usage_error = bundle_usage_error

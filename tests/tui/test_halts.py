@@ -23,9 +23,16 @@ async def test_home_applies_with_the_halted_rollouts_flags(tmp_path, monkeypatch
     async with open_app(app) as ui:
         await ui.sees(OPEN)
         await ui.press("a", "A")
-        await ui.sees("In 3 waves", "Switch to all at once")
+        await ui.sees("In waves of 1, 1, rest", "Switch to all at once")
         await ui.press("y")
     assert started == [["apply", "site.yml", "-t", "a,b,c", *FLAGS]]
+
+
+@pytest.mark.tier("full")
+async def test_a_narrow_home_screen_says_which_halt_a_machine_waits_for(tmp_path, monkeypatch):
+    monkeypatch.chdir(halted_site(tmp_path / "site", has_record=True).folder)
+    async with open_app(ConsoleApp(), size=(80, 24)) as ui:
+        await ui.sees("waits for the halt at a")
 
 
 def record_of(command, tmp_path, monkeypatch):

@@ -47,7 +47,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     add_target_flag(parser, "one target (default: the controller)")
     add_variable_flags(parser)
     add_plugin_flags(parser)
-    add_run_flags(parser)
+    add_run_flags(parser, only_prints=True)
     parser.set_defaults(verbose=True)
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Generator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
@@ -51,6 +52,10 @@ def load_as_written(flag: str, argument: str | None) -> yaml.Node:
         return node_of(expect_object(flag, value))
     path = Path(argument.removeprefix("@"))
     with errors_about(flag):
+        if not os.path.exists(path):  # the argument is not repeated, since it may have a password
+            raise ConfigError(
+                """no such file: pass JSON, as in '{"name": "cron"}', or the path of a YAML file"""
+            )
         text = read_text(path)
         value = parse_source(str(path), text).data
     expect_object(flag, value)

@@ -134,8 +134,10 @@ def add_concurrency_flag(parser: ArgumentParser, default: int | None = None) -> 
     )
 
 
-def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTPUTS) -> None:
-    """Add the flags that control a run and its output."""
+def add_run_flags(
+    parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTPUTS, only_prints: bool = False
+) -> None:
+    """Add the flags that control a run and its output. If it ``only_prints``, it has no console."""
     parser.epilog = EXIT_CODES
     add = parser.add_argument
     add_concurrency_flag(parser)
@@ -268,7 +270,7 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         group=Group.OUTPUT,
         position=4,
     )
-    add_output_flags(parser, outputs=outputs, console=True)
+    add_output_flags(parser, outputs=outputs, console=True, only_prints=only_prints)
 
 
 def add_warning_flag(parser: ArgumentParser) -> None:
@@ -447,10 +449,14 @@ def add_plugin_flags(parser: ArgumentParser) -> None:
 
 
 def add_output_flags(
-    parser: ArgumentParser, *, outputs: tuple[str, ...] = ("text", "json"), console: bool = False
+    parser: ArgumentParser,
+    *,
+    outputs: tuple[str, ...] = ("text", "json"),
+    console: bool = False,
+    only_prints: bool = False,
 ) -> None:
     """Add the output flags. Those without effect on a command are accepted but hidden."""
-    documented = (*outputs, "tui") if console else outputs
+    documented = (*outputs, "tui") if console and not only_prints else outputs
     parser.add_argument(
         "--output",
         choices=(*outputs, "tui"),

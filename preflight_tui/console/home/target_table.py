@@ -165,7 +165,7 @@ class TargetTable:
 
     def _reason(self, status: TargetStatus, condition: Condition, now: float) -> Part:
         def explain(*, is_brief: bool) -> list[str]:
-            reasons = fleet.reasons_for(status, now, is_brief=is_brief)
+            reasons = fleet.reasons_for(status, now, is_brief=is_brief, explains_halts=not is_brief)
             if condition is Condition.APP_DOWN:
                 return [fleet.app_problem(status), *reasons]
             if condition is Condition.OFFLINE and (error := one_line(status.sighting.error)):

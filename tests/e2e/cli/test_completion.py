@@ -51,7 +51,8 @@ def shell_env(folder: Path) -> dict[str, str]:
         (["apply", "play.yml", "--output", "j"], ["json", "junit"]),
         (["apply", "--output", "=", "j"], ["json", "junit"]),
         (["apply", "--output=j"], ["--output=json", "--output=junit"]),
-        (["apply", "-t", ""], ["lobby", "upstairs"]),
+        (["apply", "-t", ""], ["lobby", "upstairs", "all"]),
+        (["exec", "-t", "a"], ["all"]),
         (["apply", "-t", "lobby,u"], ["lobby,upstairs"]),
         (["inventory", "show", "l"], ["lobby"]),
         (["action", "info", "preflight/linux-b"], ["preflight/linux-browser"]),
@@ -119,7 +120,7 @@ def test_bash(folder: Path) -> None:
     result = subprocess.run(
         ["bash", "-c", script], cwd=folder, env=shell_env(folder), capture_output=True, check=False
     )
-    lines = [b"text", b"lobby upstairs", b"--help --debug", b"playbooks/my $(id).yml"]
+    lines = [b"text", b"lobby upstairs all", b"--help --debug", b"playbooks/my $(id).yml"]
     assert (result.stdout.splitlines(), result.stderr) == (lines, b"")
 
 
@@ -140,7 +141,7 @@ def test_fish(folder: Path) -> None:
         check=False,
     )
     candidates = [line.split("\t")[0] for line in result.stdout.splitlines()]
-    expected = ["apply", "lobby", "upstairs", "play.yml", "--debug", "--help", "page"]
+    expected = ["apply", "all", "lobby", "upstairs", "play.yml", "--debug", "--help", "page"]
     assert (candidates, result.stderr) == (expected, "")
 
 

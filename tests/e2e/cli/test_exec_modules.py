@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from preflight.project.playbook.ad_hoc import ad_hoc_playbook, script_of
+from preflight.project.playbook.ad_hoc import ad_hoc_playbook, script_of, user_guard
 from preflight.records.last_seen import read_last_seen
 from preflight.records.run_folders import commands_folder
 from tests.support.command import preflight
@@ -82,6 +82,7 @@ def test_the_console_does_not_offer_a_template_as_a_literal_command(is_windows):
         (["--module", "file", "--template"], "--template is not for --module"),
         (["--module", "file", "--config", "{}"], "--config is for plugins"),
         (["--module", "file", "--params", ""], "--params: "),
+        (["--module", "file", "--params", "src=x dest=y"], "pass JSON, as in"),
         (["--module", "file", "--params", "[]"], "--params: expected an object"),
         (["--module", "file", "--apply", "--check"], "without --apply, it only checks"),
         (["--module", "file", "--app"], "write it in full"),
@@ -167,6 +168,9 @@ def test_bad_params_fail_as_in_a_playbook_before_any_contact(project, name, para
     ("name", "params", "flags"),
     [
         ("user", {"name": "nobody-here", "password": PIN}, []),
+        ("file", {"dest": "w", "content": f"password={PIN}\n"}, ["--apply"]),
+        ("file", {"dest": "w", "content": PIN, "mode": "0600"}, []),
+        ("file_line", {"path": "w", "line": f"password={PIN}", "create": True}, []),
         ("probe", {"pin": PIN, "apply": "ApplyResult(args['pin'])"}, ["--apply"]),
         ("probe", {"pin": "{{ code }}"}, ["--apply", "-e", f"code={PIN}"]),
     ],
@@ -176,7 +180,7 @@ def test_a_typed_password_is_stored_nowhere(project, name, params, flags):
     outcome = module(project, name, params, *flags, targets="all")
     assert outcome.code == 0, outcome.out + outcome.err
     assert PIN not in outcome.out + outcome.err + preflight(project, "changes").out
-    assert files_with(project, PIN) == []
+    assert [path for path in files_with(project, PIN) if path != project / "w"] == []
 
 
 def test_a_masked_param_is_erased_before_a_new_plugin_is_called(project):
@@ -219,3 +223,76 @@ def test_a_plugin_gets_its_config_and_learns_of_its_interrupted_apply(project):
 
 def test_stat_prints_its_answer(project):
     assert '"isdir": true' in module(project, "stat", {"path": str(project)}).out
+
+
+def test_the_status_notices_a_module_that_overwrites_a_playbooks_file(project):
+    good = {"dest": f"{project}/conf", "content": "good"}
+    write(project, {"file": good})
+    assert preflight(project, "apply", "site.yml", "-t", "a").code == 0
+    module(project, "file", {**good, "content": "bad"})
+    module(project, "file", {**good, "dest": f"{project}/other"}, "--apply")
+    assert preflight(project, "status", "a", "--exit-code").code == 0
+
+    module(project, "file", {**good, "content": "bad"}, "--apply")
+    assert module(project, "file", {**good, "validate": ["false", "%s"]}, "--apply").code == 1
+    status = preflight(project, "status", "a", "--exit-code")
+    assert status.code != 0
+    assert "may have been undone by exec --module file" in status.out
+    assert preflight(project, "apply", "site.yml", "-t", "a").code == 0
+    assert preflight(project, "status", "a", "--exit-code").code == 0
+
+
+@pytest.mark.parametrize(
+    ("content", "mode", "is_kept"),
+    [("password={{ pin }}", "0644", True), ("{{ pin }}\n", "0600", True), (PIN, "0600", False)],
+)
+def test_a_failed_module_offers_a_retry_if_its_params_are_kept(project, content, mode, is_kept):
+    (project / "blocked").touch()
+    params = {"dest": f"{project}/blocked/w", "content": content, "mode": mode}
+    flags = ["--apply", "--run-id", "first", "--secret-var", "pin=other-4471"]
+    outcome = module(project, "file", params, *flags)
+    assert (outcome.code, "retry first" in outcome.out) == (1, is_kept), outcome.out
+
+
+def test_a_quiet_dry_run_mentions_apply(project):
+    assert "--apply" in module(project, "directory", {"path": f"{project}/new"}, "-q").out
+
+
+def test_an_error_during_the_run_does_not_cite_the_generated_playbook(project):
+    params = {"path": f"{project}/out/{{{{ facts.hostname[:0] }}}}", "ensure": "absent"}
+    outcome = module(project, "directory", params)
+    assert (outcome.code, ".yml" in outcome.out) == (1, False), outcome.out + outcome.err
+
+
+def test_a_command_gathers_facts_only_if_its_template_reads_them(project):
+    config = json.loads((project / "preflight.yml").read_text())
+    config["facts"] = {"player": f"touch {project}/gathered"}
+    (project / "preflight.yml").write_text(json.dumps(config))
+    (project / "any.yml").write_text(ad_hoc_playbook([f"touch {project}/ran"], {None}))
+    assert preflight(project, "apply", "any.yml", "-t", "a").code == 0
+    assert ((project / "ran").exists(), (project / "gathered").exists()) == (True, False)
+    preflight(project, "exec", "-t", "a", "--template", "--", "echo", "{{ facts.own.player }}")
+    assert (project / "gathered").exists()
+
+
+@pytest.mark.parametrize("command", [["exec"], ["health"], ["plugin", "run"]])
+def test_a_command_that_only_prints_does_not_offer_the_console(project, command):
+    text = preflight(project, *command, "--help").out
+    assert ("--output" in text, "tui: the console" in text) == (True, False)
+
+
+def test_the_tasks_around_a_module_are_neither_shown_nor_counted(project):
+    call = {"name": "call", "directory": {"path": f"{project}/new"}}
+    data = {"name": "data", "when": False, "debug": {"msg": "none"}}
+    playbook = commands_folder(project) / "call.yml"
+    playbook.parent.mkdir(parents=True)
+    playbook.write_text(json.dumps({"name": "plugin run", "tasks": [user_guard(), call, data]}))
+    output = preflight(project, "apply", str(playbook), "-t", "a", "-v").out
+    assert "tasks 1 changed; exit 0" in output
+    assert ("--become-user" in output, "skipped" in output) == (False, False), output
+
+
+def test_the_status_marks_a_reason_that_it_has_cut(project):
+    write(project, {"assert": {"that": False, "fail_msg": "long " * 300}})
+    assert preflight(project, "apply", "site.yml", "-t", "a").code == 1
+    assert "…" in preflight(project, "status", "a", "--output", "csv").out

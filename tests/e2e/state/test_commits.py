@@ -624,3 +624,26 @@ def test_an_edit_of_a_file_in_a_plugins_config_stops_a_colleague(team):
     office.write("logo.txt", "edited")
     office.apply()
     assert "uncommitted edits (such as logo.txt)" in " ".join(laptop.apply(code=1).split())
+
+
+@pytest.mark.tier("full")
+def test_a_module_passes_a_halt_and_a_newer_commit_like_a_command_and_changes_neither(team):
+    office, laptop, _ = team()
+    office.commit("three")
+    office.edit(
+        "site.yml", f"test ! -e {office.machines}/dark-", f"! grep -q three {office.machines}/"
+    )
+    office.run("apply", "site.yml", "--waves", "1,rest", "--soak", "0", code=1)
+
+    def noted():
+        office.run("check", "site.yml", code=None)
+        return [(each["halts"], each["last_change"]) for each in office.json("status")]
+
+    before = noted()
+    assert all(before[0])
+    params = json.dumps({"path": f"{office.machines}/new-{{{{ target.name }}}}"})
+    for words in (["--", "true"], ["--module", "directory", "--params", params, "--apply"]):
+        output = laptop.run("exec", "-t", "all", *words)
+        assert "warning" not in output
+        assert noted() == before
+    assert all((office.machines / f"new-{name}").is_dir() for name in "ab")

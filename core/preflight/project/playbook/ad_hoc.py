@@ -53,8 +53,8 @@ def become_unless_windows() -> dict[str, object]:
 
 def user_guard() -> dict[str, object]:
     """Return a task that refuses ``--become-user`` on a target that turns out to be Windows."""
-    refusal = {"that": f"not ({_IS_WINDOWS})", "fail_msg": NO_USER_ON_WINDOWS}
-    return {"name": USER_GUARD_NAME, "assert": refusal}
+    refusal = {"that": False, "fail_msg": NO_USER_ON_WINDOWS}
+    return {"name": USER_GUARD_NAME, "when": _IS_WINDOWS, "assert": refusal}
 
 
 def implies_windows(transport: str) -> bool | None:

@@ -9,7 +9,14 @@ from collections.abc import Iterable, Mapping
 from msgspec.structs import replace
 
 from preflight.advice import for_inputs
-from preflight.errors import ErrorParts, PreflightError, Reason, SourceError, TargetError
+from preflight.errors import (
+    ErrorParts,
+    PreflightError,
+    Reason,
+    SourceError,
+    TargetError,
+    is_generated,
+)
 from preflight.events import (
     NO_FACTS,
     Basis,
@@ -181,7 +188,8 @@ class TaskReport:
         spec = self._spec
         if exc.reason is Reason.TEMPLATE_ERROR and spec.line:
             file = spec.file if spec.file.name else self._context.playbook
-            return f"{file.name}:{spec.line}: {exc.message}"
+            place = "" if is_generated(str(file)) else f"{file.name}:{spec.line}: "
+            return place + exc.message
         is_denied = exc.message.endswith("Permission denied")
         if not is_denied or self._context.modules.is_plugin(spec.module):
             return for_inputs(exc.message, spec.builtin_inputs)

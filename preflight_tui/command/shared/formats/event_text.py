@@ -603,6 +603,9 @@ class TextView:
             for line in quiet_answer_lines(self._results):
                 self._write(paint(line, colour=self._colour))
             self._list_failures(event)
+            is_module_check = self._script is not None and self._results.is_check
+            if is_module_check and (step := next_step(self._results, event, self._invocation)):
+                self._write(f"{step.label}: {step.command}")
         else:
             for line in self._waves.halt_lines()[:1]:
                 reason = self._results.problems.without_causes(line)

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
 from preflight.events import RunFinished
 from preflight.events.masking import MASK
+from preflight.request import is_erased
 from preflight.warnings import Warn
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.views.results.problems import NOTICES, Kind
@@ -187,6 +189,8 @@ def _nothing(_: _Run) -> None:
 def _repeat_command(run: _Run) -> Step | None:
     if run.invocation is not None and run.invocation.request.stdin is not None:
         return None  # a retry would lack the input
+    if is_erased(Path(run.results.run.path)):
+        return None
     return Step("To repeat it where it did not succeed", typed(["retry", run.end.run_id]))
 
 
@@ -303,7 +307,7 @@ _Rule: TypeAlias = tuple[Callable[[_Run], bool], Callable[[_Run], Step | None]]
 
 _AFTER_A_SCRIPT: Sequence[_Rule] = (
     (lambda run: MASK in run.results.run.playbook, _nothing),  # one with a secret is not kept
-    (lambda run: run.results.is_command and run.end.exit_code != 0, _repeat_command),
+    (lambda run: not run.results.is_check and run.end.exit_code != 0, _repeat_command),
     (lambda run: run.results.is_check and run.has_changes, _repeat_with_apply),
 )
 _AFTER_HEALTH: Sequence[_Rule] = ((lambda run: run.end.exit_code != 0, _health),)
