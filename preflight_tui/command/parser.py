@@ -122,10 +122,12 @@ def parse(argv: list[str], prog: str) -> Namespace:
     if path == "help":  # another command's flag is a word to look up
         rest = [arg if arg.partition("=")[0] in parser.options else arg.lstrip("-") for arg in rest]
     leading = argv[: len(argv) - len(rest)]
+    trailing: list[str] = []
     if path == "completion" and "--for" in rest:  # argparse would end the shell's line at a "--"
-        rest, args.line = rest[: rest.index("--for")], rest[rest.index("--for") + 1 :]
+        rest, trailing = rest[: rest.index("--for")], rest[rest.index("--for") :]
+        args.line = trailing[1:]
     rest = _spell_out(rest, path, parser)
-    args.argv = [*leading, *rest]
+    args.argv = [*leading, *rest, *trailing]
     _, unknown = parser.parse_known_args(rest, args)
     if unknown:
         message = _misplaced_argument_error(unknown[0], rest, path, args)
