@@ -3,7 +3,7 @@
 import pytest
 
 from preflight.events.masking import MASK
-from preflight.events.masking.credentials import without_credentials
+from preflight.events.masking.credentials import has_credential, without_credentials
 
 
 @pytest.mark.parametrize(
@@ -21,3 +21,23 @@ from preflight.events.masking.credentials import without_credentials
 )
 def test_only_the_value_is_masked(form):
     assert without_credentials(form.format("hunter2")) == form.format(MASK)
+
+
+@pytest.mark.parametrize(
+    "credential",
+    [
+        *(f"{name}: a" for name in ("PassWord", "passwd", "Secret", "token", "psk", "API-key")),
+        '<add key="token"\n  value="a">',
+        "-----BEGIN PRIVATE KEY-----",
+        "AGE-SECRET-KEY-1",
+        "ftp://me:a@127.0.0.1",
+        *(f"/film?{name}=a" for name in ("key", "sig", "Signature", "auth", "s\u0131g")),
+        "Bearer a",
+        *(f"player --{name} a" for name in ("pass", "password", "token", "api-key")),
+        *(f"{name}=word" for name in ("db_pass", "dbPass", "pass")),
+    ],
+)
+def test_credential_is_found_after_many_harmless_uses_of_its_word(credential):
+    harmless = "\u0130 \u00df http://127.0.0.1/a passes secrets tokens psks apis signs\n" * 2000
+    assert not has_credential(harmless)
+    assert has_credential(harmless + credential)
