@@ -205,6 +205,8 @@ class InventoryReads:
             outcome = self._renderer.file(text.text, scope)
         else:
             outcome = self._renderer.value(text.text, scope)
+        # The renderer is part of a reference cycle, and would keep each host's answers for long.
+        answers, self._recorder.answers = self._recorder.answers, {}
 
         words = () if is_item_known else re.findall(r"\w+", text.text)
         reads_unknown_item = any(name in words for name in task.item_names)
@@ -212,8 +214,8 @@ class InventoryReads:
         if outcome.depends_on_target or reads_unknown_item or rejects_secret:
             self._add_mentioned(task, text, scope)
             return None
-        self._answers |= self._recorder.answers
-        if outcome.error is not None and self._recorder.answers:
+        self._answers |= answers
+        if outcome.error is not None and answers:
             self.failures.append((task, outcome.error))
         return outcome
 
@@ -230,6 +232,7 @@ class InventoryReads:
             self.computed.append(task)
         self._add_groups(mentions)
         self._add_variables(mentions, like_ansible=like_ansible)
+        self._recorder.answers = {}
 
     def _add_variable(self, name: str, scope: Scope, *, like_ansible: bool) -> bool:
         """Add what a variable or input reads, and return true, if it needs no machine."""
