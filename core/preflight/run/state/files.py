@@ -9,6 +9,7 @@ import os
 from collections.abc import Generator
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import NamedTuple
 from urllib.parse import quote, unquote
 
 import msgspec
@@ -16,6 +17,7 @@ import msgspec
 from preflight.errors import ConfigError
 from preflight.parsing.text_file import read_limited
 from preflight.records.run_folders import commands_folder
+from preflight.run.state import additions
 from preflight.run.state.digests import KEY_NAME, Digests
 from preflight.run.state.model import PlaybookState, Trigger
 from preflight.system.atomic import atomic_write, sync_directory
@@ -23,6 +25,16 @@ from preflight.system.locks import file_lock
 
 VERSION = 3
 """Versions 1 and 2 belong to Preflight 1.0, which kept one file for all playbooks of a target."""
+
+SMALL_STATE_BYTES = 16_000
+"""A state up to this size is always written whole."""
+
+
+class _Content(NamedTuple):
+    """The bytes of a state file and of its additions (``additions.py``)."""
+
+    whole: bytes
+    added: bytes = b""
 
 
 class _Header(msgspec.Struct):
@@ -114,24 +126,64 @@ class StateFile:
         self.path = path
         self._target = target
         self._digests = digests
-        self._last: tuple[bytes, PlaybookState] | None = None  # one value, since threads share it
+        self._additions = additions.path_of(path)
+        self._last: tuple[_Content, PlaybookState] | None = None  # one value: threads share it
+        self._extendable: tuple[_Content, PlaybookState] | None = None  # our own last write
 
     def read(self) -> PlaybookState:
         """Return the stored state; see :func:`read_state`. The caller must not change it."""
         try:
-            data = read_limited(self.path)
+            content = self._content()
         except FileNotFoundError:
             return PlaybookState(version=VERSION, target=self._target)
         except OSError as exc:
             raise ConfigError(f"{self.path}: {exc.strerror or exc}") from exc
         last = self._last
-        if last is None or last[0] != data:
-            last = self._last = data, _decode(data, self.path, self._target, self._digests)
+        if last is None or last[0] != content:
+            state = _decode(content.whole, self.path, self._target, self._digests)
+            last = self._last = content, additions.applied(state, content.whole, content.added)
         return last[1]
 
     def write(self, state: PlaybookState) -> None:
         """Replace the stored state; see :func:`write_state`."""
-        self._last = write_state(self.path, state), state
+        self._extendable = None
+        whole = write_state(self.path, state)
+        self._last = _Content(whole), state
+        # Additions are worthless without the file that they extend, so that must be on the disk.
+        if _has_unfinished_work(state) and len(whole) > SMALL_STATE_BYTES:
+            self._extendable = self._last
+
+    def update(self, state: PlaybookState) -> None:
+        """Store the state as :meth:`write` does, but only add to a large file if that is enough."""
+        if self._extendable is None:
+            return self.write(state)
+        content, stored = self._extendable
+        line = additions.line_between(stored, state)
+        if line is None or len(content.added) > len(content.whole) or not self._holds(content):
+            return self.write(state)
+        self._extendable = None  # in case the disk takes only a part of the line
+        if content.added:
+            additions.append(self._additions, line, durable=_has_unfinished_work(state))
+        else:
+            line = additions.header(content.whole) + line
+            atomic_write(self._additions, line, durable=True)
+        self._last = self._extendable = _Content(content.whole, content.added + line), state
+        return None
+
+    def _holds(self, content: _Content) -> bool:
+        try:
+            return self._content() == content
+        except FileNotFoundError:
+            return False
+
+    def _content(self) -> _Content:
+        # Readers take no lock. If a writer merges the two files between these reads, the state file
+        # has all that the additions had. In the other order, a reader could miss both.
+        try:
+            added = read_limited(self._additions)
+        except FileNotFoundError:
+            added = b""
+        return _Content(read_limited(self.path), added)
 
 
 def read_state(path: Path, target: str, digests: Digests) -> PlaybookState:
@@ -189,12 +241,18 @@ def write_state(path: Path, state: PlaybookState) -> bytes:
     Raises ``OSError``.
     """
     data = msgspec.json.format(msgspec.json.encode(state, order="deterministic")) + b"\n"
-    partial = any(task.partial for task in state.tasks.values())
-    durable = bool(state.triggers or state.in_progress or partial)
+    durable = _has_unfinished_work(state)
     atomic_write(path, data, durable=durable)
+    with suppress(FileNotFoundError):
+        additions.path_of(path).unlink()
+        sync_directory(path.parent)
     if durable:
         sync_directory(path.parent.parent)  # the target's folder may be new
     return data
+
+
+def _has_unfinished_work(state: PlaybookState) -> bool:
+    return bool(state.triggers or state.half_applied())
 
 
 def _list_folder(folder: Path) -> list[str]:

@@ -129,8 +129,10 @@ class StateMerger:
         merged = self._merge(stored, progress, foreign)
         if self._paths.is_for_commands and not merged.half_applied():
             self._file(target).path.unlink(missing_ok=True)
+        elif progress.finished or self._paths.file or self._paths.is_for_commands:
+            self._file(target).write(merged)  # people may copy a --state-file at any time
         else:
-            self._file(target).write(merged)
+            self._file(target).update(merged)
 
         # Other playbooks give up their work only now, so that a crash cannot lose it.
         for other in previous_holders:
