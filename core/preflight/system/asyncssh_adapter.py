@@ -14,12 +14,15 @@ import warnings
 from collections.abc import Callable
 from typing import cast
 
+from preflight.system.libraries import quick_library_search
+
 # asyncssh imports cryptography's deprecated DSA classes, which users can do nothing about.
 warnings.filterwarnings("ignore", module=r"asyncssh(\.|$)")
 
-import asyncssh  # noqa: E402
-from asyncssh.constants import OPEN_ADMINISTRATIVELY_PROHIBITED  # noqa: E402
-from asyncssh.public_key import SSHOpenSSHCertificate  # noqa: E402
+with quick_library_search():
+    import asyncssh
+    from asyncssh.constants import OPEN_ADMINISTRATIVELY_PROHIBITED
+    from asyncssh.public_key import SSHOpenSSHCertificate
 
 # The import creates no garbage, and scanning its objects would stall each full collection 25 ms.
 gc.freeze()
