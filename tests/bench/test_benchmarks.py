@@ -12,6 +12,7 @@ from tests.support.pages import ROOT
 
 pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("debian13")]
 
+PREFLIGHT = Path(sys.executable).with_name("preflight")
 SMALL_RUNS = {
     "answers": "--targets 4 --kilobytes 20 --rounds 1",
     "changes": "--days 8 --machines 3 --targets 2 --rounds 1",
@@ -37,12 +38,14 @@ SMALL_RUNS = {
     "many_folders": "--folders 20",
     "line_loops": "--unchanged 3 --checked 20 --applied 10",
     "masking": "3",
+    "one_command": f"{PREFLIGHT} --targets 2 --delays 2 --rounds 1",
     "output_keys": "--targets 4 --lines 100",
     "page_keeper": "labwc",
     "page_refresh": "1",
     "picture": "--delay 20",
     "plugin_tasks": ". 2",
     "small_files": "--files 20",
+    "small_tasks": f"{PREFLIGHT} {PREFLIGHT} --targets 2 --rounds 1",
     "start": "1",
     "sync": "--scale 0.02 --rounds 1",
     "validate": ". 2",
