@@ -120,10 +120,10 @@ async def _in_thread(work: Callable[[], None]) -> None:
 
 
 def _request(address: str, body: bytes | None, headers: Mapping[str, str]) -> None:
-    status, answer = _exchange(address, body, headers)
+    status, answer, advice = _exchange(address, body, headers)
     if ignored := _IGNORED_HEARTBEAT.match(answer):
         raise DeliveryError(f"the service ignored it ({ignored[1].decode()}): check its address")
-    problem = f"the server answered with HTTP {status}"
+    problem = f"the server answered with HTTP {status}{advice}"
     if 300 <= status < 400:
         raise DeliveryError(f"{problem}; use the URL that it redirects to", "destination")
     if status in _BAD_MESSAGE:
@@ -134,8 +134,10 @@ def _request(address: str, body: bytes | None, headers: Mapping[str, str]) -> No
         raise DeliveryError(problem, "destination" if status in _BAD_TIME_OR_ADDRESS else "either")
 
 
-def _exchange(address: str, body: bytes | None, headers: Mapping[str, str]) -> tuple[int, bytes]:
-    """Return the status, and for a heartbeat the start of the answer, which may be endless.
+def _exchange(
+    address: str, body: bytes | None, headers: Mapping[str, str]
+) -> tuple[int, bytes, str]:
+    """Return the status, the start of a heartbeat's possibly endless answer, and proxy advice.
 
     Redirects are not followed, because they drop the body, and a login page answers with 200.
     """
@@ -147,7 +149,7 @@ def _exchange(address: str, body: bytes | None, headers: Mapping[str, str]) -> t
     from preflight.module_support.web.authorities import certificate_advice
     from preflight.module_support.web.connection import NETWORK_ERRORS, open_url
     from preflight.module_support.web.proxies import ProxyError
-    from preflight.module_support.web.statuses import login_problem
+    from preflight.module_support.web.statuses import login_problem, proxy_advice
     from preflight.module_support.web.urls import parse_url
 
     try:
@@ -160,7 +162,8 @@ def _exchange(address: str, body: bytes | None, headers: Mapping[str, str]) -> t
         with open_url(url, fields, TIMEOUT_S, body) as reply:
             if reply.status == HTTPStatus.PROXY_AUTHENTICATION_REQUIRED:
                 raise ProxyError(login_problem(reply.proxy))
-            return reply.status, reply.body.read(64) if body is None else b""
+            answer = reply.body.read(64) if body is None else b""
+            return reply.status, answer, proxy_advice(reply.status, reply.proxy)
     except ProxyError as exc:
         raise DeliveryError(str(exc), "destination") from None
     except ssl.SSLError:

@@ -21,12 +21,13 @@ from urllib3.util.response import assert_header_parsing
 
 from preflight.module_support.web.authorities import certificate_advice, tls_context
 from preflight.module_support.web.proxies import Proxy, ProxyError, choose_proxy
-from preflight.module_support.web.statuses import tunnel_problem
+from preflight.module_support.web.statuses import answer_problem, tunnel_problem
 from preflight.module_support.web.urls import Url
 from preflight.system.threads import stop_if_cancelled
 
 NETWORK_ERRORS = (OSError, http.client.HTTPException, urllib3.exceptions.HTTPError)
 """What a request, or reading its body, can raise. Their text may quote the URL or the answer."""
+_NO_VALID_ANSWER = (ConnectionError, http.client.BadStatusLine)
 
 
 class Reply(NamedTuple):
@@ -73,15 +74,21 @@ def open_url(
     with cleanup, closing(_connection(url, proxy, timeout_s)) as connection:
         _connect(connection, proxy)
         connection.response_class = FinalResponse
-        connection.request(
-            "GET" if body is None else "POST",
-            target,
-            body,
-            headers,  # pyright: ignore[reportArgumentType]  # a value may be bytes
-            preload_content=False,
-            decode_content=False,
-        )
-        with closing(connection.getresponse()) as response:
+        try:
+            connection.request(
+                "GET" if body is None else "POST",
+                target,
+                body,
+                headers,  # pyright: ignore[reportArgumentType]  # a value may be bytes
+                preload_content=False,
+                decode_content=False,
+            )
+            response = connection.getresponse()
+        except _NO_VALID_ANSWER:
+            if proxy and url.scheme == "http":  # a tunnel has shown that the proxy works
+                raise ProxyError(answer_problem(proxy.setting)) from None
+            raise
+        with closing(response):
             response.headers.discard("Content-Encoding")  # or urllib3 would judge it
             head, setting = heads[0], proxy.setting if proxy else ""
             lines = [
@@ -124,6 +131,8 @@ def _connect(connection: HTTPConnection, proxy: Proxy | None) -> None:
             raise ProxyError(tunnel_problem(int(refusal[1]), proxy.setting)) from None
         if proxy and not connection.has_connected_to_proxy:
             raise ProxyError(f"cannot connect to {proxy.setting}: {_reason(cause)}") from None
+        if proxy and isinstance(cause, _NO_VALID_ANSWER):
+            raise ProxyError(answer_problem(proxy.setting)) from None
         raise cause from None
 
 

@@ -22,7 +22,12 @@ from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.params import quote_path
 from preflight.module_support.script_output import NEED, NO_TOOL, error_summary
-from preflight.module_support.web.statuses import BUSY, download_problem, tunnel_problem
+from preflight.module_support.web.statuses import (
+    BUSY,
+    answer_problem,
+    download_problem,
+    tunnel_problem,
+)
 from preflight.module_support.web.urls import parse_url
 
 WHOLE_FILE = (HTTPStatus.OK, HTTPStatus.NON_AUTHORITATIVE_INFORMATION)
@@ -41,6 +46,7 @@ _CURL_PROXY_PROBLEMS = {
     7: "cannot connect to the server, or to {}",
     28: "timed out waiting for the server, or for {}",
     97: "{} did not connect to the server",
+    **dict.fromkeys((1, 8, 52, 56), answer_problem("{}")),
 }
 _KILLED = (-9, 128 + 9, 256 + 9)  # as Python, most shells and ksh report SIGKILL
 

@@ -224,6 +224,19 @@ async def test_error_names_the_variable_and_not_its_value(
     assert ("asks for a login" in text) == (value == "{guarded}")
 
 
+@pytest.mark.parametrize("client", ["target", "controller", "webhook"])
+@pytest.mark.parametrize("scheme", ["http", "https"])
+@pytest.mark.parametrize("fault", ["password", "no TLS"])
+async def test_advice_fits_a_wrong_proxy_setting(ask, network, monkeypatch, client, scheme, fault):
+    address = network.guarded if fault == "password" else network.https.url.partition("//")[2]
+    monkeypatch.setenv(f"{scheme}_proxy", f"http://anna:wrong@{address}")
+    with pytest.raises((ModuleError, DeliveryError), match=f"'s {scheme}_proxy") as caught:
+        await ask(client, getattr(network, scheme).url)
+    text = str(caught.value)
+    assert ("user and password in" if fault == "password" else "https:// instead of") in text
+    assert not [part for part in ("anna", "wrong") if part in text]
+
+
 async def test_login_for_the_proxy_does_not_enter_the_tunnel(ask, network, monkeypatch):
     variables = "https_proxy=anna:sesame@{guarded}"
     await routes(ask, network, monkeypatch, ON_THE_CONTROLLER, HTTPS, variables)
