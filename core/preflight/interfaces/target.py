@@ -30,7 +30,8 @@ Such a script depends on no variable and no working directory, and exits only to
 
 _KILLED = (
     "a process that it left in the background was killed: to keep it running, redirect both of "
-    "its outputs, as in {example} >LOG 2>&1 &, or run it as a service"
+    "its outputs, as in {example} >LOG 2>&1 &, or run it as a service; to let it finish, end "
+    "the script with wait"
 )
 
 

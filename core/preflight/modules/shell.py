@@ -55,9 +55,14 @@ expands `${NAME}`.
 The script is stored in a private temporary file, so it can start itself again with `exec "$0"`.
 That second pass gets only the options of the `#!` line. If the temporary folder is full or mounted
 `noexec`, preflight tries the account's runtime folder, `/dev/shm`, `/var/tmp` and the home folder.
-If all are `noexec`, the script still runs, but cannot execute `$0`. A script without a `#!` line
-has no file, and neither has a `#!/bin/sh` script that does not mention `$0`. Over SSH, any script
-of about 90 KB or more needs space in the temporary folder.
+If all are `noexec`, the script still runs, but cannot execute `$0`. A script for `sh`, with or
+without a `#!` line, gets a file only if it mentions `$0`. If all those folders are full, such a
+script runs without the file. Over SSH, any script of about 90 KB or more needs space in the
+temporary folder.
+
+The file's folder is deleted when the script ends, with a warning if the script has left a file next
+to `$0`. If the script mentions its own path, as in `nohup "$0" worker >log 2>&1 &` or with
+`__file__`, Linux keeps the folder while the script's background processes run, for up to a day.
 
 The filter `quote` is only for shells. Pass values to other languages in `args`, and pass secrets
 in `env`. To let a Python script import modules from `working_dir`, set `env: {PYTHONPATH: .}`.
@@ -77,7 +82,10 @@ These things differ:
 - Scripts run in `sh`, and not in the login shell, so that a task means the same on every machine.
   The shell's own variables, such as `SHLVL`, can therefore differ.
 - There is no terminal and no input, because nobody could answer a prompt.
-- `PREFLIGHT_OP` and `PREFLIGHT_LEADER` are set, so that a cancel finds the command's processes.
+- `PREFLIGHT_OP` and `PREFLIGHT_LEADER` are set, so that a cancel finds the command's processes. A
+  script that mentions its own path also gets `PREFLIGHT_SCRIPT`, which marks the users of its file.
+- The task does not wait for every [background process](#keep-a-background-process-running) that
+  holds its output, as `ssh` does, because a daemon would block the run forever.
 - With `become`, an account other than root gets its session's variables, such as `DISPLAY` and
   `XDG_RUNTIME_DIR`, because desktop programs and `systemctl --user` need them.
 - If that account cannot enter the start folder, programs such as `find` would fail. Without
@@ -132,8 +140,14 @@ To keep a process running after the command exits, redirect both of its output s
 
 A background process that still holds the task's output is killed, even with `nohup`, and the task
 fails. A leftover `sleep` or `tail` fails nothing, and neither does a shell that only waits for
-those or for a process that keeps running. A cancel or a timeout kills all processes. On other
-systems than Linux, only a daemon that detaches itself, as with `setsid`, keeps running.
+those or for a process that keeps running. On other systems than Linux, only a daemon that detaches
+itself, as with `setsid`, keeps running.
+
+On Linux, a process that reads from a pipe whose writers have exited, as in `tee >(gzip >log.gz)`,
+first gets 10 seconds to finish. For longer work, start it with `&` and end the script with `wait`.
+
+A cancel or a timeout sends SIGTERM to all of the command's processes, and SIGKILL one second later.
+A clean-up in a `trap` must finish within that second.
 
 If a daemon detaches itself but keeps the task's output, a local target discards its later messages.
 Over SSH, that output closes with the connection, and a later message can then end the daemon.
@@ -202,13 +216,8 @@ from preflight.scripting.failed_output import (
     terminal_lines,
 )
 from preflight.scripting.posix import IS_MISSING, hold_back
-from preflight.scripting.shebang import (
-    NO_PLACE,
-    NO_PROGRAM,
-    launch_script,
-    needs_file,
-    read_shebang,
-)
+from preflight.scripting.script_file import NO_PLACE
+from preflight.scripting.shebang import NO_PROGRAM, launch_script, needs_file, read_shebang
 from preflight.scripting.user_session import in_session, session_hint
 from preflight.system.patterns import lazy_pattern
 from preflight.system.terminal_text import without_decoration
@@ -519,8 +528,8 @@ def _script(params: ShellParams, exports: str, become: Become | None) -> str:
     prepare = exports + _enter(params.working_dir)
     prepare = in_session(prepare, become, has_folder=params.working_dir is not None)
     text, *words = _words(params)
-    if params.script and (shebang := read_shebang(text)) and needs_file(shebang, text):
-        return launch_script(shebang, text, words, prepare)
+    if params.script and needs_file(text):
+        return launch_script(text, words, prepare)
     command, args = shlex.quote(text), shlex.join(words)
     if params.script is not None:  # unlike sh -c, eval keeps it out of process listings
         return f"{prepare}set -e -- {args}\neval {command}\n"

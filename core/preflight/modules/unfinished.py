@@ -44,10 +44,11 @@ async def exec_marked(
     ``env`` must be what ``hold_back`` leaves, or the check would not find the mark.
     """
     marker = f"preflight-not-created-{secrets.token_hex(8)}"
+    signalled = "-signalled"
 
     def output(name: Stream, line: str) -> None:
-        text, at_marker, _ = line.partition(marker)
-        if at_marker:
+        text, at_marker, suffix = line.partition(marker)
+        if at_marker and suffix != signalled:
             ctx.pipeline.on_still_pending()
         if text or not at_marker:
             ctx.output(name, edited(line, text))
@@ -57,16 +58,25 @@ async def exec_marked(
         return await ctx.exec(whole, stdin=stdin, env=env, stream=True)
     # The outer shell has no stderr while it waits, or it would report a command that was killed.
     # Its trap runs only when the command has ended, so a cancel waits for the command's cleanup.
+    # It cannot tell a cancel from the command's `kill 0`, so after a signal, we end the mark.
     whole = f"""{mark_functions(path)}\
 trap 'pf_failed; exit 143' TERM
 trap : INT QUIT
 pf_begin
+pf_got_term=
+trap 'pf_got_term=yes' TERM
 {{ (exec 2>&9 9>&-
 {script}
 ); pf_code=$?; }} 9>&2 2>/dev/null
 if [ $pf_code != 0 ]; then pf_failed; exit $pf_code; fi
+if [ -n "$pf_got_term" ]; then pf_failed; echo {marker}{signalled} >&2; exit 0; fi
 pf_done
 pf_exists || echo {marker} >&2
 """
     result = await replace(ctx, output=output).exec(whole, stdin=stdin, env=env, stream=True)
-    return replace(result, stderr=result.stderr.replace(f"{marker}\n".encode(), b""))
+    stderr, was_signalled, rest = result.stderr.partition(f"{marker}{signalled}\n".encode())
+    if was_signalled:
+        end = f"{mark_functions(path)}pf_done\npf_exists"
+        if (await ctx.exec(end, short=True, is_change=True)).exit_code:
+            ctx.pipeline.on_still_pending()
+    return replace(result, stderr=(stderr + rest).replace(f"{marker}\n".encode(), b""))

@@ -7,13 +7,11 @@ import shlex
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from preflight.scripting.posix import SCRIPT_FOLDER, SCRIPT_PLACES
+from preflight.scripting.script_file import run_from_file
 from preflight.system.patterns import lazy_pattern
 
 NO_PROGRAM = "preflight: no such interpreter"
 """The last line on stderr if the program of the ``#!`` line is missing."""
-NO_PLACE = "preflight: no place for the script"
-"""The last line on stderr if no folder can hold the script."""
 
 _LEADING_SPACE = "\ufeff \t\r\n"
 _LINE = re.compile(r"#![ \t]*([\w/.].*)")  # "#!!!" is only a comment
@@ -21,8 +19,19 @@ _SHELL = re.compile(r"(a|ba|da|k|mk|z)?sh[\d.-]*")
 _SHORT_OPTION = re.compile(r"[-+]\w*|--")
 _WRAPPERS = ("env", "busybox")
 _ENV_OPTIONS_WITH_VALUE = ("-u", "--unset", "-C", "--chdir")
-_OWN_PATH = lazy_pattern(r"\$\{?0")
+_OWN_PATH_IN_SH = lazy_pattern(r"\$\{?0")
+_OWN_PATH = lazy_pattern(
+    r"""\$\{?0 | BASH_SOURCE | __file__ | __FILE__ | __filename | import\.meta
+    | sys\.argv(?!\[[1-9]) | process\.argv(?!\[[2-9]|\.slice\(2)""",
+    re.VERBOSE,
+)
+_AWK_PROGRAM = lazy_pattern(r"awk(?: +-[Fv] ?\S+)* +'[^']*'")  # in which $0 is a line of input
 _ASSIGNMENT = lazy_pattern(r"[A-Za-z_][A-Za-z0-9_]*=")
+
+# $0 must not be "sh", or `exec "$0"` would skip the rest of the script, and succeed.
+_WITHOUT_FILE = """export PREFLIGHT_RUN="$pf_source"
+exec /bin/sh -ec 'pf_run=$PREFLIGHT_RUN; unset PREFLIGHT_RUN; eval "$pf_run"' \\
+  /dev/null/no-space-to-store-the-script"""
 
 # In a word of `env -S`, the name of a variable stands between two NULs, which no script contains.
 # A hyphen follows the name if the variable was quoted, and so makes a word even when it is unset.
@@ -30,54 +39,6 @@ _VARIABLE_MARK = "\0"
 _ENV_SYNTAX = r"\\.|\$\{(?P<name>[A-Za-z_][A-Za-z0-9_]*)\}"
 _IN_DOUBLE_QUOTES = lazy_pattern(_ENV_SYNTAX)
 _OUTSIDE_QUOTES = lazy_pattern(rf"""'[^']*'|"(?:\\.|[^"\\])*"|{_ENV_SYNTAX}""")
-
-# The script is stored in a private folder, in the first place that can hold and execute it. If no
-# place can execute it, the program still reads it, and only `exec "$0"` fails. BusyBox's `test -x`
-# knows nothing of noexec, so the test is to run the file while it is still empty. The owner of a
-# runtime or home folder could swap the script, so those of other accounts are skipped. Where printf
-# is not built in, its arguments would show the script to other accounts.
-#
-# The program runs in the foreground, because `&` would make it ignore SIGINT and SIGQUIT. The traps
-# therefore wait for its end. If that takes a SIGKILL, the kill functions remove the folder.
-_RUN = """\
-pf_source={source}
-pf_print() {{
-  if PATH=/dev/null printf %s '' 2>/dev/null; then printf %s "$pf_source"; else cat <<END
-$pf_source
-END
-  fi
-}}
-pf_store() {{
-  pf_folder=$1/{folder}$PREFLIGHT_OP
-  mkdir -m 700 "$pf_folder" || {{ pf_folder=; return 1; }}
-  pf_file=$pf_folder/script
-  if true >"$pf_file" && {{ chmod 700 "$pf_file" && "$pf_file" || [ "$2" = readable ]; }}; then
-    pf_print >"$pf_file" && return
-  fi
-  rm -rf "$pf_folder"
-  pf_folder=
-  return 1
-}}
-pf_folder=
-trap '[ -z "$pf_folder" ] || rm -rf "$pf_folder"' EXIT
-trap 'exit 143' TERM HUP INT
-for pf_need in executable readable; do
-  for pf_place in {places}; do
-    case $pf_place in
-      "${{TMPDIR:-/tmp}}" | /dev/shm | /var/tmp) ;;
-      *) [ -O "$pf_place" ] || continue ;;
-    esac
-    case $pf_place in /*) ;; *) pf_place=$PWD/$pf_place ;; esac
-    pf_store "$pf_place" $pf_need 2>/dev/null && break 2
-  done
-done
-[ -n "$pf_folder" ] || {{ echo '{no_place}' >&2; exit 126; }}
-trap : INT QUIT
-{{ (exec 2>&9 9>&-
-{start}
-); pf_code=$?; }} 9>&2 2>/dev/null
-exit $pf_code
-"""
 
 
 class Shebang(NamedTuple):
@@ -135,16 +96,23 @@ def read_shebang(script: str) -> Shebang | None:
     return Shebang(words[:start], words[start], words[start + 1 :])
 
 
-def needs_file(shebang: Shebang, script: str) -> bool:
-    """Return whether the script must run from a file, rather than like one without a ``#!``."""
-    return not shebang.is_plain_sh or _OWN_PATH.search(script) is not None
+def needs_file(script: str) -> bool:
+    """Return whether the script must run from a file, rather than in the shell that we start."""
+    shebang = read_shebang(script)
+    if shebang is not None and not shebang.is_plain_sh:
+        return True
+    return _OWN_PATH_IN_SH.search(_AWK_PROGRAM.sub("", script)) is not None
 
 
-def launch_script(shebang: Shebang, script: str, args: Sequence[str], prepare: str) -> str:
+def launch_script(script: str, args: Sequence[str], prepare: str) -> str:
     """Return the ``sh`` commands that run ``script`` in its program.
 
     The commands in ``prepare`` set the folder and the variables, for the program alone.
     """
+    shebang = read_shebang(script)
+    if shebang is None:
+        # An added #! line would shift the line numbers in errors. This also covers a second pass.
+        shebang, script = Shebang([], "/bin/sh", []), f"set -e; {script}"
     settings = shebang.wrapper[1:]
     has_variables = any(_VARIABLE_MARK in word for word in settings)
     if has_variables and all(map(_ASSIGNMENT.match, settings)):
@@ -159,12 +127,12 @@ def launch_script(shebang: Shebang, script: str, args: Sequence[str], prepare: s
         needed = _shell_words([shebang.program if is_on_path else words[0]])
         command = _shell_words(words)
     test = f"command -v -- {needed} >/dev/null 2>&1 || {{ echo '{NO_PROGRAM}' >&2; exit 127; }}"
-    return _RUN.format(
-        source=shlex.quote(script.lstrip(_LEADING_SPACE)),
-        folder=SCRIPT_FOLDER,
-        places=SCRIPT_PLACES,
-        no_place=NO_PLACE,
-        start=f'{prepare}{test}\nexec {command} "$pf_file" {shlex.join(args)}',
+    arguments = shlex.join(args)
+    return run_from_file(
+        script.lstrip(_LEADING_SPACE),
+        f'{prepare}{test}\nexec {command} "$pf_file" {arguments}',
+        may_reopen=_OWN_PATH.search(_AWK_PROGRAM.sub("", script)) is not None,
+        otherwise=f"{prepare}{_WITHOUT_FILE} {arguments}" if shebang.is_plain_sh else "",
     )
 
 

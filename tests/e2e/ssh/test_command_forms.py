@@ -234,6 +234,12 @@ async def test_script_is_stored_where_it_fits_and_can_run(shell, folder) -> None
                 await place_of(OWN_PATH)
             await bench.apply("shell", script="#!/bin/sh\necho ran")
             assert bench.lines[-1] == ("out", "ran")
+            for script in ("echo a | awk '{print $0}'", 'echo a | awk "{print \\$0}"'):
+                bench.lines.clear()
+                await bench.apply("shell", script=script)
+                assert bench.lines == [("out", "a")]
+            with pytest.raises(ModuleError, match="no-space-to-store-the-script"):
+                await bench.apply("shell", script='[ "$1" ] || exec "$0" again')
         assert run_on(server, "find /run /dev/shm /var/tmp -name 'preflight-script*'") == ""
 
 
@@ -264,7 +270,7 @@ async def test_account_that_cannot_enter_the_home_starts_in_an_empty_folder(serv
     "params",
     [
         pytest.param({"cmd": "/bin/true", "env": {"PATH": "/usr/bin:/bin"}}, id="cmd"),
-        pytest.param({"script": "/bin/true"}, id="script"),
+        pytest.param({"script": "/bin/true; awk '{print $0}'"}, id="script"),
         pytest.param({"script": "#!/bin/bash\n/bin/true"}, id="shebang"),
     ],
 )

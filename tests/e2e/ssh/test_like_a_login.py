@@ -49,7 +49,7 @@ class Command:
 
 serve(Command)
 """
-OUR_VARIABLES = {"PREFLIGHT_OP", "PREFLIGHT_LEADER"}
+OUR_VARIABLES = {"PREFLIGHT_OP", "PREFLIGHT_LEADER", "PREFLIGHT_SCRIPT"}
 # Like SUDO_COMMAND, these describe the connection or the caller, and differ between two logins too.
 INCIDENTAL_VARIABLES = {"SSH_CLIENT", "SSH_CONNECTION", "SHLVL", "_"}
 # Unusual settings, so that a default cannot pass for an inherited value.

@@ -17,19 +17,17 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing, suppress
 from math import inf
 
-import msgspec
-
 from preflight.control import current_kill_event
 from preflight.errors import TargetError
 from preflight.interfaces.target import Become, KillReport, OnKill
 from preflight.scripting.posix import hold_back
-from preflight.system.cancellation import run_shielded
+from preflight.system.cancellation import run_shielded, wait_unless
 from preflight.system.open_files import ORIGINAL_LIMIT
 from preflight.system.pipe_reader import PipeReader
 from preflight.system.processes import KILL_S, TERM_S, Process, StopReport
 from preflight.targets.local import guard
 from preflight.targets.local.pipes import PipeWriter
-from preflight.targets.posix.background import END_BACKGROUND, FIRST_SIGNAL_CODE
+from preflight.targets.posix.background import END_BACKGROUND, FINISH_S, FIRST_SIGNAL_CODE
 from preflight.targets.posix.kill import (
     MARK,
     STANDALONE_FUNCTIONS,
@@ -216,6 +214,7 @@ class _ShellProcess:
             raise TargetError(f"can't start {program}: {describe_os_error(exc)}") from exc
         guard.register(self.process.pid, self._op)
         self.stdin = PipeWriter(self.process)
+        self._stdin_link = _pipe_link(self.process.stdin_fd)
         stderr = self.process.stderr_fd
         self._readers = (
             PipeReader(self.process.stdout_fd, on_stdout),
@@ -246,6 +245,10 @@ class _ShellProcess:
     ) -> None:
         """Send ``stdin``, wait for the script to exit, and kill what still holds its output."""
         await self.authenticate()
+        if self._become is not None and sys.platform == "linux":
+            # Lets the other account open /dev/stdin. Only a pipe's holders have a path to it.
+            with suppress(OSError):
+                os.fchmod(self.process.stdin_fd, 0o644)
         self.stdin.finish(stdin)
         await self.process.wait_exit()
         has_children = not await self.process.wait_group_exit(_DETACH_S)
@@ -263,11 +266,10 @@ class _ShellProcess:
         """Return what ``pf_end_background`` prints for the group of a script that has exited."""
         if _was_signalled(self.process.pid):
             return ""
-        outputs = self.process.stdout_fd, self.process.stderr_fd
-        links = [f"pipe:[{os.fstat(fd).st_ino}]" for fd in outputs]
-        arguments = shlex.join([str(self.process.pid), *links])
+        outputs = map(_pipe_link, (self.process.stdout_fd, self.process.stderr_fd))
+        arguments = shlex.join([str(self.process.pid), *outputs, self._stdin_link])
         script = f"{END_BACKGROUND}pf_end_background {arguments}"
-        return (await _run_kill_script(script, self._become, _KILL_SCRIPT_S)).strip()
+        return (await _run_kill_script(script, self._become, FINISH_S + _KILL_SCRIPT_S)).strip()
 
     async def drain(self) -> None:
         """Read the output that is left in the pipes."""
@@ -325,20 +327,27 @@ class _ShellProcess:
         process, force = self.process, current_kill_event()
         if become is None:
             return await process.stop(force=force)
+        # Our own signals are often denied. If not, a second SIGTERM would end the script's trap.
+        start = time.monotonic()
+        how, survivors = "SIGTERM", list[int]()
         if not force.is_set():
             await self._signal_as(become, "TERM")
-        report = await process.stop(kill_s=0.1, force=force)  # our own signals are often denied
-        how = strongest_signal(report.how, "SIGTERM")
-        if report.survivors:
+        if not await wait_unless(force, process.wait_group_exit(TERM_S)):
             await self._signal_as(become, "KILL")
-            report = await process.stop(term_s=0.1)
-        return msgspec.structs.replace(report, how=how)
+            how, survivors = "SIGKILL", (await process.stop(term_s=0.1)).survivors
+        elapsed_ms = round((time.monotonic() - start) * 1000, 1)
+        return StopReport(how=how, elapsed_ms=elapsed_ms, survivors=survivors)
 
     async def _signal_as(self, become: Become, signal_name: str) -> None:
         if self.process.pid > 1 and self.process.returncode is None:
             await _run_kill_script(
                 f"kill -s {signal_name} -- -{self.process.pid}", become, _SIGNAL_S
             )
+
+
+def _pipe_link(fd: int) -> str:
+    """Return how ``/proc`` shows a pipe."""
+    return f"pipe:[{os.fstat(fd).st_ino}]"
 
 
 def _was_signalled(pid: int) -> bool:
