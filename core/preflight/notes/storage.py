@@ -55,6 +55,7 @@ END
 """
 # Appending is safe while another run writes too. The line feed in front ends a line that a full
 # disk has torn. Only the first lines can expire, so that a wrong clock cannot erase a journal.
+# On Linux, the position in the open file is the journal's size, which saves the process of wc.
 _APPEND = f"""\
 entry=$ENTRY; unset ENTRY
 append() {{
@@ -62,11 +63,15 @@ append() {{
     [ -O "$p/" ] && {{ [ -f "$j" ] || [ ! -e "$j" ]; }} || return
     umask 077
     [ -d "$d" ] || mkdir -p "$d" || return
-    PATH=/dev/null printf '\\n%s\\n' "$entry" >>"$j" || cat >>"$j" <<END
+    size=
+    {{
+        PATH=/dev/null printf '\\n%s\\n' "$entry" || cat <<END
 
 $entry
 END
-    size=$(wc -c <"$j") || return
+        read -r _ size </proc/self/fdinfo/1
+    }} >>"$j"
+    case $size in '' | 0 | *[!0-9]*) size=$(wc -c <"$j") || return ;; esac
     if [ $size -gt {JOURNAL_BYTES} ]; then
         tail -c {JOURNAL_BYTES * 7 // 8} "$j" | sed 1d >"$j.$$"
     else
