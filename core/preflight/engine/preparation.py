@@ -36,6 +36,7 @@ from preflight.parsing.source import pause_collector
 from preflight.plan.planner import TargetPlan, plan
 from preflight.plan.tags import ALL
 from preflight.plan.task_reads import TaskReads
+from preflight.plan.template_files import with_facts_for_files
 from preflight.plugins.discovery import Discovery
 from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
@@ -581,6 +582,7 @@ def plan_request(
         with_tasks=request.health != "only",
         with_health=request.health != "auto" or not request.dry_run,
     )
+    plans = with_facts_for_files(plans, playbook.path)
     if request.health == "only":
         plans = [plan for plan in plans if plan.health]
         if hosts and not plans:

@@ -7,7 +7,8 @@ Targets with the same tasks share one list object. Other modules rely on that: t
 ``id(plan.tasks)`` to do their work once for a whole fleet.
 
 Whether a run needs facts is decided by searching the text of the templates, so a plan may ask for
-facts that no task reads.
+facts that no task reads. Which template files a task renders depends on the plan, so
+``template_files.with_facts_for_files`` adds what they need afterwards.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.targets import PlaybookTargets
-from preflight.project.playbook.task_texts import TEMPLATE_PARAM, Text, all_texts
+from preflight.project.playbook.task_texts import Text, all_texts
 from preflight.project.variables import parse_override
 from preflight.project.watch import Hours
 from preflight.templating.ansible_names import mentioned_facts
@@ -209,7 +210,7 @@ def plan(
 
         # A host's variables may be templates that read facts too.
         templates = [text for text in map(joiner.of, scope.values()) if is_template(text)]
-        needs_facts = common.needs_facts or any(map(_mentions_facts, templates))
+        needs_facts = common.needs_facts or any(map(mentions_facts, templates))
         texts = (ansible_texts[id(tasks)], *templates)
         wanted = frozenset(fact for text in texts for fact in mentioned_facts(text, scope))
         plans.append(
@@ -234,9 +235,8 @@ def _evaluated(tasks: Sequence[TaskSpec], skipped: frozenset[str]) -> list[TaskS
 
 
 def _tasks_use_facts(tasks: Sequence[TaskSpec], configs: Mapping[str, object]) -> bool:
-    """Return whether any task may use facts. Template files are assumed to."""
-    from_files = any(TEMPLATE_PARAM in task.params for task in tasks)
-    return from_files or any(map(_mentions_facts, _templates(tasks, configs)))
+    """Return whether any task may use facts outside its template file."""
+    return any(map(mentions_facts, _templates(tasks, configs)))
 
 
 def _texts_with_ansible_names(
@@ -271,14 +271,15 @@ def _file_owners(
 
 
 def _file_depends_on_facts(task: TaskSpec) -> bool:
-    return _mentions_facts(str(task.when)) or any(map(_uses_facts, texts_in(task.params)))
+    return mentions_facts(str(task.when)) or any(map(_uses_facts, texts_in(task.params)))
 
 
 def _uses_facts(text: str) -> bool:
     """Return whether a template mentions ``facts`` or ``env``."""
-    return is_template(text) and _mentions_facts(text)
+    return is_template(text) and mentions_facts(text)
 
 
 @lru_cache(maxsize=4096)
-def _mentions_facts(text: str) -> bool:
+def mentions_facts(text: str) -> bool:
+    """Return whether a text may read ``env``, or a fact that the login does not know."""
     return _FACTS.search(text) is not None

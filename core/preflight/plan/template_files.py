@@ -11,9 +11,11 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Literal, NamedTuple
 
+from msgspec.structs import replace
+
 from preflight.parsing.nested import texts_in
 from preflight.plan.offline import OfflineRenderer
-from preflight.plan.planner import TargetPlan
+from preflight.plan.planner import TargetPlan, mentions_facts
 from preflight.project.playbook.model import TaskSpec, is_builtin_action, resolve_source
 from preflight.project.playbook.roles import every_value
 from preflight.project.playbook.task_texts import (
@@ -181,6 +183,23 @@ class TemplateFinder:
                     self._by_name[task.key, name] = path, read_template_file(path)
             path, text = self._by_name[task.key, name]
             yield None if text is None else TemplateFile(path, text, use)
+
+
+def with_facts_for_files(plans: Sequence[TargetPlan], playbook: Path) -> list[TargetPlan]:
+    """Set ``needs_facts`` where a template file mentions facts, or only the run knows the file."""
+    finder = TemplateFinder(playbook)
+
+    def may_read_facts(task: TaskSpec, plan: TargetPlan) -> bool:
+        files = finder.files(task, plan)
+        return not files.is_complete or any(mentions_facts(file.text) for file in files.named)
+
+    def completed(plan: TargetPlan) -> TargetPlan:
+        tasks = (task for task in plan.tasks_of_run if TEMPLATE_PARAM in task.params)
+        if plan.needs_facts or not any(may_read_facts(task, plan) for task in tasks):
+            return plan
+        return replace(plan, needs_facts=True)
+
+    return [completed(plan) for plan in plans]
 
 
 def failure_counts(task: TaskSpec) -> bool:

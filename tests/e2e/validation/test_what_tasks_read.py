@@ -161,11 +161,7 @@ GUARDS = {
     "Ansible's variable": Guard(
         warning("only defined in Ansible"), "{{ ansible_check_mode | d(1) }}"
     ),
-    "choice of facts": Guard(
-        lambda ready: ready.plans[0].needs_facts,
-        "{{ facts.hostname }}",
-        exempt=("template file", "looped template", "host's template"),  # they always get facts
-    ),
+    "choice of facts": Guard(lambda ready: ready.plans[0].needs_facts, "{{ facts.hostname }}"),
     "choice of Ansible's facts": Guard(gathers_architecture, "{{ ansible_architecture }}"),
 }
 
@@ -200,6 +196,18 @@ def test_run_refuses_before_the_task_changes_anything(tmp_path: Path, name: str,
         done = preflight(tmp_path, "apply", "site.yml")
         assert ("--ignore-warning" in done.out) == (text == wrong), done
         assert (done.code, (tmp_path / "out").exists()) == ((1, False), (0, True))[text == right]
+
+
+def test_template_file_that_only_the_run_knows_gets_facts(tmp_path: Path) -> None:
+    write(tmp_path, "named by a fact", "plain")
+    assert prepared(tmp_path).plans[0].needs_facts
+
+
+def test_template_file_that_an_earlier_task_writes_gets_facts(tmp_path: Path) -> None:
+    write(tmp_path, "template file", "plain")
+    for template in tmp_path.rglob("*.j2"):
+        template.unlink()
+    assert prepared(tmp_path).plans[0].needs_facts
 
 
 def test_fallback_in_one_items_file_does_not_excuse_another(tmp_path: Path) -> None:

@@ -139,7 +139,6 @@ def test_all_planning_problems_are_reported_together() -> None:
         ({"when": "facts.os.name == 'linux'"}, True),
         ({"when": True}, False),
         ({"params": {"cmd": "{{ vars.fact }}"}}, False),
-        ({"params": {"content_template": "x"}}, True),
     ],
 )
 def test_facts_are_gathered_only_if_a_template_uses_them(
