@@ -208,16 +208,17 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         """Create, update or remove the directory in one round trip."""
         path, permissions = params.path, params.permissions_for(state)
         if params.ensure == "absent":
-            verb, script, mkdir = "remove", _removal_guard(path) + _REMOVE, ""
+            verb, script, sets_variables = "remove", _removal_guard(path) + _REMOVE, True
         else:
             verb = "change" if state.exists else "create"
             script = permissions.parents_script(path) if state.missing_parents else ""
-            mkdir, rest = f"mkdir -p -- {quote_path(path)}", permissions.apply_script(path)
-            rest = permissions.hand_over_script(state, is_folder=True) + rest
-            script += f"{mkdir} || exit 1\n{rest}" if rest else mkdir
+            hand_over = permissions.hand_over_script(state, is_folder=True)
+            sets_variables = bool(hand_over or permissions.owner or permissions.group)
+            script += f"mkdir -p -- {quote_path(path)} || exit 1\n"
+            script += hand_over + permissions.apply_script(path)
         error = f"cannot {verb} {path}"
         after = await self.run_change(
-            script, params, ctx, error=error, short=verb != "remove", isolated=script != mkdir
+            script, params, ctx, error=error, short=verb != "remove", isolated=sets_variables
         )
         return Applied(state=after, message=f"{verb}d {path}")
 

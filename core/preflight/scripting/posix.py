@@ -196,7 +196,7 @@ has_acl() {
 }
 copy_acl() {
   cp --attributes-only --preserve=all --no-preserve=ownership,timestamps,xattr -- "$1" "$2" \
-    2>/dev/null && case $(cp --version) in *GNU*) return 0 ;; esac
+    2>/dev/null && case $(cp --version) in *GNU*) has_copied_mode=yes; return 0 ;; esac
   has_acl "$1" "$2" || return 0
   acl=$(acl_tool getfacl -cn -- "$1") &&
     printf '%s\n' "$acl" | acl_tool setfacl --set-file=- -- "$2" && return
@@ -205,7 +205,10 @@ copy_acl() {
   return 1
 }
 """)
-"""Defines ``has_acl FILE...``, and ``copy_acl FROM TO``, which keeps a visible ACL or fails."""
+"""Defines ``has_acl FILE...``, and ``copy_acl FROM TO``, which keeps a visible ACL or fails.
+
+``copy_acl`` sets ``$has_copied_mode`` if ``TO`` is sure to have the read, write and execute bits.
+"""
 
 TRY_CHMOD = compact(r"""
 try_chmod() {
@@ -247,7 +250,9 @@ KEEP_ACCESS = compact(
 keep_access() {
   mode=${old%%:*} owner=${old#*:} lost=
   owner=${owner%:*:*}
-  if ! chown "$owner" "$2" 2>/dev/null; then
+  # If both files have this account's user and group, chown would change nothing.
+  if [ -O "$1" ] && [ -G "$1" ] && [ -O "$2" ] && [ -G "$2" ]; then :
+  elif ! chown "$owner" "$2" 2>/dev/null; then
     chgrp "${owner#*:}" "$2" 2>/dev/null
     new_owner=$(stat_of "$2")
     new_owner=${new_owner#*:}
@@ -379,7 +384,7 @@ REPLACE = compact(
     + _STORE
     + _OVERWRITE
     + KEEP_ACCESS
-    + f"foreign='{OWNER_ERROR}' lost="
+    + f"foreign='{OWNER_ERROR}' lost= has_copied_mode="
     + r"""
 store "$temporary"
 if [ -n "$M" ]; then mode=$M chmod=chmod; else mode=644 chmod=try_chmod; fi
@@ -388,7 +393,10 @@ if [ -n "$old" ]; then
   [ -z "$lost" ] || [ "${new_owner%:*}" = "${owner%:*}" ] || [ -r "$path" ] || die "$foreign"
   guard_owner "$path" "$mode"
 fi
-$chmod "$mode" "$temporary" || exit 92
+# Without a lost owner and special bits, the mode that cp has copied is the final one.
+if [ -z "$has_copied_mode" ] || [ -n "$lost" ] || [ "${#mode}" -gt 3 ]; then
+  $chmod "$mode" "$temporary" || exit 92
+fi
 if ! mv -f -- "$temporary" "$path" 2>/dev/null &&
   ! error=$(LC_ALL=C mv -f -- "$temporary" "$path" 2>&1); then
   case $error in

@@ -132,15 +132,26 @@ else{FIND_HASH}\
   add "sha256=$hash"
 fi
 """
-_CONTENT = r"""
+# The shell reads a short file faster than cat starts. Because the shell drops NUL bytes, the text
+# counts only if it has the file's size. Only a built-in printf may get the text, because other
+# accounts can read a program's arguments.
+_CONTENT = compact(r"""
+print_short_file() {
+  [ "${stat_size:-0}" -gt 0 ] && [ "$stat_size" -le 2048 ] || return
+  unset line text; line= text=
+  while IFS= read -r line && [ "${#text}" -le "$stat_size" ]; do text="$text$line
+"; done <"$p"
+  text=$text$line
+  [ "${#text}" = "$stat_size" ] && PATH=/dev/null printf %s "$text"
+} 2>/dev/null
 if [ "$kind" = file ] && [ -r "$p" ] && [ "$hash" != "$expected" ] &&
   [ "${stat_size:-$(wc -c <"$p")}" -le "$max_bytes" ]; then
   printf '%scontent:
 ' "$report"
   report=
-  cat <"$p" || exit 1
+  print_short_file || cat <"$p" || exit 1
 fi
-"""
+""")
 # The report is empty if it has been printed with the content of a small file.
 _LARGE_FILE = r"""
 if [ "$kind" = file ] && [ -r "$p" ] && [ -n "$report" ]; then

@@ -71,18 +71,18 @@ _PREPARE_S = 1.0  # a change waits no longer for the next checks, which may have
 _SALT = secrets.token_bytes(16)
 _MIN_SUFFIX_CHARS = 100  # a common suffix of this length is sent only once
 _COMPARED_SCRIPTS = 5
+_MAX_UNJOINED = 5  # so few scripts send a few packets, which cost less than three more processes
 
 _log = logging.getLogger(__name__)
 
 # Each script's stderr follows its stdout on the same stream, unless it shares a shell.
-_BATCH = """\
-pf_report() {{ printf '\\036%s %s\\n%s\\036%s\\n' "$pf_mark" "$1" "$pf_stderr" "$pf_mark"; }}
-(
-{lines}
-) 3>&1 | {join_writes}
+_REPORT = """\
+pf_report() { printf '\\036%s %s\\n%s\\036%s\\n' "$pf_mark" "$1" "$pf_stderr" "$pf_mark"; }
 """
+_SMALL_BATCH = "exec 3>&1\n{lines}\n"
+_LARGE_BATCH = "(\n{lines}\n) 3>&1 | {join_writes}\n"
 _SUBSHELL = "pf_stderr=$({{ {}; }} 2>&1 >&3 3>&-); pf_report $?"
-_SHARED = "exec 3>&-; pf_stderr=; trap 'pf_report $?' EXIT\n{}\nexit"
+_SHARED = "exec 3>&-; pf_stderr=; trap 'pf_report $?; exit 0' EXIT\n{}\nexit"
 
 
 class PreparedCheck(msgspec.Struct, frozen=True, kw_only=True):
@@ -374,7 +374,8 @@ def join_scripts(scripts: tuple[str, ...]) -> str:
             lines.append(_SUBSHELL.format(f"eval {text}"))
     if shared:
         lines.append(_SHARED.format(" || exit; pf_report 0\n".join(shared)))
-    return _BATCH.format(lines="\n\n".join(lines), join_writes=join_writes(1024 * 1024))
+    batch = _SMALL_BATCH if len(scripts) <= _MAX_UNJOINED else _LARGE_BATCH
+    return _REPORT + batch.format(lines="\n\n".join(lines), join_writes=join_writes(1024 * 1024))
 
 
 def _common_suffix(first: str, second: str) -> str:

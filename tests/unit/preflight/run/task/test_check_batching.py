@@ -51,11 +51,12 @@ async def run_batch(shell: Shell) -> list[ExecResult] | None:
     return await exec_batch(cast("TaskContext", shell), SCRIPTS)
 
 
-async def test_batched_results_match_individual_results() -> None:
+@pytest.mark.parametrize("scripts", [SCRIPTS, SCRIPTS[:4], SCRIPTS[4:]], ids=["all", "few", "rest"])
+async def test_batched_results_match_individual_results(scripts: list[str]) -> None:
     shell = Shell()
-    expected = [await shell.exec(script) for script in SCRIPTS]
-    results = await run_batch(shell)
-    assert shell.count == len(SCRIPTS) + 1
+    expected = [await shell.exec(script) for script in scripts]
+    results = await exec_batch(cast("TaskContext", shell), scripts)
+    assert shell.count == len(scripts) + 1
     assert results is not None
     for batched, individual in zip(results, expected, strict=True):
         assert batched.stdout == individual.stdout
