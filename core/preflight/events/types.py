@@ -109,6 +109,7 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
     In the diff of a folder, ``sizes`` has the bytes of each side that exists, if all are files,
     and ``omitted`` counts the changes that this entry stands for. A file that ``sync`` replaces may
     have its changed ``lines``, as unified hunks without context, or the reason in ``why_no_lines``.
+    If both sides are excerpts that leave out the start of a file, they begin at ``first_line``.
     """
 
     path: str
@@ -122,6 +123,7 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
     omitted: int | msgspec.UnsetType = msgspec.UNSET
     lines: str | msgspec.UnsetType = msgspec.UNSET
     why_no_lines: str | msgspec.UnsetType = msgspec.UNSET
+    first_line: int | msgspec.UnsetType = msgspec.UNSET
 
     @staticmethod
     def of(

@@ -395,11 +395,15 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
             return Diff()
         expect_writable(path, file)
         old, new = file.content or b"", state.edited.content
+        lines_above = 0
         if max(len(old), len(new)) > MAX_SHOWN_BYTES:
-            old, new = _excerpts(old, new)
+            old, new, lines_above = _excerpts(old, new)
         before = ABSENT if missing else display_content(old)
+        change = content_change(path, before, display_content(new))
+        if lines_above and not (change.before_kind or change.after_kind):
+            change = msgspec.structs.replace(change, first_line=lines_above + 1)
         return Diff(
-            changes=[content_change(path, before, display_content(new))],
+            changes=[change],
             implied=Permissions().implied_owner(path, file),
             message=f"{path} would be {'created' if missing else 'changed'}",
         )
@@ -596,19 +600,19 @@ def _exposes_secret(params: FileLineParams, file: PathState, ctx: TaskContext) -
     return has_secret(text.encode(errors="replace"), ctx)
 
 
-def _excerpts(old: bytes, new: bytes) -> tuple[bytes, bytes]:
-    """Return the part of a large file that changes, in time linear in its size."""
+def _excerpts(old: bytes, new: bytes) -> tuple[bytes, bytes, int]:
+    """Return the part of a large file that changes, and how many lines precede it."""
     before, after = old.splitlines(keepends=True), new.splitlines(keepends=True)
     first = _shared_lines(before, after)
     last = _shared_lines(before[first:][::-1], after[first:][::-1])
     first, last = max(0, first - _CONTEXT_LINES), max(0, last - _CONTEXT_LINES)
     old, new = (b"".join(lines[first : len(lines) - last]) for lines in (before, after))
     if max(len(old), len(new)) <= MAX_SHOWN_BYTES:
-        return old, new
+        return old, new, first
     removed, added = Counter(before) - Counter(after), Counter(after) - Counter(before)
     if removed or added:
-        return b"".join(removed.elements()), b"".join(added.elements())
-    return old, new
+        return b"".join(removed.elements()), b"".join(added.elements()), 0
+    return old, new, first
 
 
 def _shared_lines(first: list[bytes], second: list[bytes]) -> int:

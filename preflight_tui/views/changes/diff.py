@@ -82,6 +82,18 @@ def _hunks(change: Change) -> list[str]:
             else:
                 hunks.append(line)
         return hunks
+    lines_above = (change.first_line or 1) - 1
+    return [_moved_down(line, lines_above) for line in _compared_sides(change)]
+
+
+def _moved_down(line: str, count: int) -> str:
+    """Turn the positions in the hunk header of an excerpt into those of the file."""
+    if not line.startswith("@@"):
+        return line
+    return re.sub(r"(?<=[-+])\d+", lambda number: str(int(number[0]) + count), line)
+
+
+def _compared_sides(change: Change) -> list[str]:
     before, after = _lines(change.before, change.after), _lines(change.after, change.before)
     if appended := _appended(before, after):
         first = len(before) - _CONTEXT + 1
