@@ -117,7 +117,9 @@ def without_context(change: Change) -> Change:
         return change
     old, new = Counter(change.before.splitlines()), Counter(change.after.splitlines())
     removed, added = ("\n".join([*lines.elements(), ""]) for lines in (old - new, new - old))
-    return replace(change, before=removed, after=added, moved_to=UNSET, sizes=UNSET, first_line=UNSET)
+    return replace(
+        change, before=removed, after=added, moved_to=UNSET, sizes=UNSET, first_line=UNSET
+    )
 
 
 def redact_old_text(change: Change, ctx: TaskContext) -> Change:

@@ -283,3 +283,19 @@ async def test_hanging_check_holds_back_neither_the_change_before_it_nor_a_cance
     await asyncio.wait([run])
     (finished,) = await run_tasks(Borrowed(shared_target), tmp_path, setting(1))
     assert finished.status == "changed"  # so the agent is free
+
+
+async def test_items_of_a_line_loop_share_one_write(shared_target, machine, tmp_path):
+    path = machine.path(r"C:\Show") / "settings.ini"
+    path.parent.mkdir(parents=True, exist_ok=True)
+
+    async def add(lines):
+        path.write_text("first\r\n", encoding="utf-16", newline="")
+        target = Borrowed(shared_target)
+        task = {"file_line": {"path": r"C:\Show\settings.ini", "line": "{{ item }}"}}
+        (result,) = await run_tasks(target, tmp_path, task | {"for_each": lines})
+        return result.message, len(target.calls)
+
+    _, calls_for_two = await add(["a", "b"])
+    assert await add(["a", "b", "a", "c", "d"]) == ("4 changed, 1 ok", calls_for_two)
+    assert path.read_bytes().decode("utf-16") == "first\r\na\r\nb\r\nc\r\nd\r\n"

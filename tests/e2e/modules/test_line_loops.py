@@ -30,8 +30,11 @@ def hosts(tmp_path):
     return path
 
 
-def loop(path, lines):
-    return {"for_each": lines, "file_line": {"path": str(path), "line": "{{ item }}"}}
+ONE_BY_ONE = {"validate": ["true", "%s"]}
+
+
+def loop(path, lines, **params):
+    return {"for_each": lines, "file_line": {"path": str(path), "line": "{{ item }}", **params}}
 
 
 async def test_unchanged_loop_downloads_a_large_file_once(hosts):
@@ -42,7 +45,8 @@ async def test_unchanged_loop_downloads_a_large_file_once(hosts):
     assert target.exec_count == single.exec_count + 2  # one for each further batch
 
 
-async def test_loop_does_not_download_what_it_has_written(hosts):
+async def test_loop_does_not_download_what_it_has_written(hosts, monkeypatch):
+    monkeypatch.setattr("preflight.modules.file_line._MAX_DRAFT_BYTES", 1)  # a write for each item
     target = Downloads()
     (result,) = await run_tasks(target, hosts.parent, loop(hosts, ["a", "b", "c"]))
     assert (result.status, target.count, target.put_count) == ("changed", 1, 3)
@@ -58,7 +62,8 @@ async def test_edit_by_someone_else_between_two_items_is_kept(hosts, monkeypatch
         if isinstance(event, ItemFinished) and event.index == 0:
             hosts.write_text(hosts.read_text().replace("host0\n", "other\n"))  # the same size
 
-    await run_tasks(Downloads(), hosts.parent, loop(hosts, ["a", "b"]), sink=edit_in_place)
+    task = loop(hosts, ["a", "b"], **ONE_BY_ONE)
+    await run_tasks(Downloads(), hosts.parent, task, sink=edit_in_place)
     assert hosts.read_text() == LARGE.replace("host0\n", "other\n") + "a\nb\n"
 
 

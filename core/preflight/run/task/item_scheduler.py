@@ -5,7 +5,8 @@ calls at a time, and its checks may share a round trip. None of this affects the
 loop of a plugin, see ``plugin_loop.py``.
 
 Items that touch the same resource keep their order. The check of the later one is *provisional*:
-in the apply, it waits for the earlier ones, and is then checked again.
+in the apply, it waits for the earlier ones, and is then checked again. Neighbours with the same
+resources take their turn together if the module can join their edits: see ``joined_edits.py``.
 """
 
 from __future__ import annotations
@@ -14,7 +15,8 @@ import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
-from typing import NamedTuple
+from itertools import groupby
+from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
@@ -34,6 +36,8 @@ from preflight.run.inputs.task_items import TaskItems
 from preflight.run.task.check_batching import MAX_BATCH, CheckTogether, PreparedCheck
 from preflight.run.task.lost_changes import written_paths
 
+T = TypeVar("T")
+
 _WINDOW_CHARS = 8 * 1024 * 1024
 _WINDOW_ITEMS = 1000
 _MAX_KEPT_STATES = 256  # each may hold the content of a small file
@@ -47,6 +51,17 @@ class CheckedItem(NamedTuple):
     reusable_state: object = None
     may_be_outdated: bool = False
     outdates_shells: bool = False
+
+
+class Turn(NamedTuple):
+    """An item that is about to be applied."""
+
+    item: Item
+    checked: CheckedItem
+
+
+ApplyTurns = Callable[[Sequence[Turn]], Awaitable[None]]
+"""Applies one item, or neighbouring items that edit one file."""
 
 
 class ItemScheduler:
@@ -100,14 +115,11 @@ class ItemScheduler:
             self._checked[index] = checked._replace(may_be_outdated=True)
 
     async def apply(
-        self,
-        to_apply: Sequence[int],
-        apply_item: Callable[[Item, CheckedItem], Awaitable[None]],
-        report: OnItemResult,
+        self, to_apply: Sequence[int], apply_turns: ApplyTurns, report: OnItemResult
     ) -> None:
-        """Call ``apply_item`` for each item in its turn, or else ``report`` its result."""
+        """Pass each item to ``apply_turns`` in its turn, or else ``report`` its result."""
         for window in self._windows(to_apply, report):
-            await self._apply_each(window, apply_item)
+            await self._apply_each(window, apply_turns)
 
     def _guard_command(self, index: int, args: dict[str, object]) -> None:
         """Raise if the item's command has a blank part in a path. A mere warning is given once."""
@@ -230,25 +242,32 @@ class ItemScheduler:
         self._kept_states += 1
         return check.state
 
-    async def _apply_each(
-        self, window: Sequence[Item], apply_item: Callable[[Item, CheckedItem], Awaitable[None]]
-    ) -> None:
+    async def _apply_each(self, window: Sequence[Item], apply_turns: ApplyTurns) -> None:
         finished = {item.index: asyncio.Event() for item in window}
 
-        async def apply_in_turn(item: Item) -> None:
-            checked = self._checked.pop(item.index)
-            for index in checked.predecessors:
+        async def apply_in_turn(items: Sequence[Item]) -> None:
+            turns = [Turn(item, self._checked.pop(item.index)) for item in items]
+            indexes = {item.index for item in items}
+            for index in {each for turn in turns for each in turn.checked.predecessors} - indexes:
                 if index in finished:  # the others were in an earlier window
                     await finished[index].wait()
-            self.started.add(item.index)
-            self.outdates_shells |= checked.outdates_shells
-            await apply_item(item, checked)
-            finished[item.index].set()
+            self.started.add(items[0].index)  # JoinedEdits adds the others
+            self.outdates_shells |= any(turn.checked.outdates_shells for turn in turns)
+            await apply_turns(turns)
+            for index in indexes:
+                finished[index].set()
 
-        await self._run_concurrently(window, apply_in_turn)
+        await self._run_concurrently(self._groups(window), apply_in_turn)
+
+    def _groups(self, window: Sequence[Item]) -> list[list[Item]]:
+        """Group the items that take their turn together."""
+        if not hasattr(self._module, "open_draft"):  # see DraftingModule
+            return [[item] for item in window]
+        by_file = groupby(window, lambda item: self._checked[item.index].resources)
+        return [list(items) for _, items in by_file]
 
     async def _run_concurrently(
-        self, items: Sequence[Item], work: Callable[[Item], Awaitable[None]]
+        self, items: Sequence[T], work: Callable[[T], Awaitable[None]]
     ) -> None:
         if len(items) == 1:
             await work(items[0])
@@ -256,7 +275,7 @@ class ItemScheduler:
         # Items start in order, so one never waits for a predecessor that has yet to start.
         slots = asyncio.Semaphore(self._concurrency)
 
-        async def run(item: Item) -> None:
+        async def run(item: T) -> None:
             async with slots:
                 await work(item)
 

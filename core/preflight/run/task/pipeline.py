@@ -16,6 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
+from typing import TYPE_CHECKING, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -25,6 +26,7 @@ from preflight.interfaces.module import (
     Item,
     ItemResult,
     Module,
+    OnItemResult,
     TaskContext,
     apply_item,
     check_item,
@@ -34,11 +36,14 @@ from preflight.interfaces.target import NextChecks
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.task_review import TaskReview
 from preflight.run.task.item_reporter import ItemReporter
-from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler
+from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler, Turn
 from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources
 from preflight.run.task.lost_changes import warn_of_lost_change
 from preflight.run.task.waits import TaskWaits
+
+if TYPE_CHECKING:
+    from preflight.interfaces.drafts import DraftingModule
 
 
 class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
@@ -88,7 +93,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             await self.journal.begin_apply(to_apply)
             try:
                 await self.journal.wait_for_record()
-                await self.scheduler.apply(to_apply, self._lock_and_apply, self._applied)
+                await self.scheduler.apply(to_apply, self._lock_and_apply, self.applied)
             except BaseException:
                 self.journal.interrupted(self.to_apply - self.scheduler.started)
                 raise
@@ -149,43 +154,65 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         else:
             self.reporter.checked(result)
 
-    async def _lock_and_apply(self, item: Item, checked: CheckedItem) -> None:
+    async def _lock_and_apply(self, turns: Sequence[Turn]) -> None:
+        item, checked = turns[0]
         ctx = self.scheduler.context_for(item.index)
-        self.journal.untouched.add(item.index)  # while it waits for its lock, or is checked again
+        # While they wait for their lock, or are checked again:
+        self.journal.untouched.update(turn.item.index for turn in turns)
         async with lock_resources(
             ctx.run.machine,
             checked.resources,
             ctx.report_progress,
             partial(self.waits.waiting, "lock"),
         ) as had_to_wait:
-            may_reuse = not had_to_wait and self.review.may_reuse_check
-            state = checked.reusable_state if may_reuse else None
-            second_check = None
-            if checked.may_be_outdated or self.review.must_retest_guard:
-                result = await check_item(item, self.module, ctx)
-                second_check = result.check
-                if second_check is None or not second_check.needs_change:
-                    self._applied(replace(result, changed=False))
-                    return
-                state = second_check.state  # read under the lock, so it is current
-                if error := ctx.run.warning_gate.item_error(
-                    ctx.target.name, ctx.task, ctx.item_index
-                ):
-                    self._applied(ItemResult(index=item.index, failure=error))
-                    return
-            is_last = len(self.scheduler.started) == len(self.to_apply)
-            may_carry = is_last and not self._target_with_old_shells()
-            next_checks = self.checks_after(ctx) if self.checks_after and may_carry else None
-            self.journal.untouched.remove(item.index)
-            await apply_item(
-                item,
-                self.module,
-                replace(ctx, checked_state=state, next_checks=next_checks),
-                lambda result: self._applied(replace(result, check=result.check or second_check)),
-                in_loop=self.items.is_loop,
-            )
+            if len(turns) > 1:
+                from preflight.run.task.joined_edits import JoinedEdits  # few runs need it
 
-    def _applied(self, result: ItemResult) -> None:
+                await JoinedEdits(self, cast("DraftingModule", self.module), turns).apply()
+                return
+            if not had_to_wait and self.review.may_reuse_check:
+                ctx = replace(ctx, checked_state=checked.reusable_state)
+            await self.apply_one(item, checked, self.module, ctx, self.applied, may_be_last=True)
+
+    async def apply_one(
+        self,
+        item: Item,
+        checked: CheckedItem,
+        module: Module,
+        ctx: TaskContext,
+        report: OnItemResult,
+        *,
+        may_be_last: bool,
+    ) -> None:
+        """Apply an item whose resources are locked, after a second check if it needs one."""
+        state, second_check = ctx.checked_state, None
+        if checked.may_be_outdated or self.review.must_retest_guard:
+            result = await check_item(item, module, replace(ctx, checked_state=None))
+            second_check = result.check
+            if second_check is None or not second_check.needs_change:
+                report(replace(result, changed=False))
+                return
+            state = second_check.state  # read under the lock, so it is current
+            if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
+                report(ItemResult(index=item.index, failure=error))
+                return
+        next_checks = self.next_checks(ctx) if may_be_last else None
+        self.journal.untouched.discard(item.index)
+        await apply_item(
+            item,
+            module,
+            replace(ctx, checked_state=state, next_checks=next_checks),
+            lambda result: report(replace(result, check=result.check or second_check)),
+            in_loop=self.items.is_loop,
+        )
+
+    def next_checks(self, ctx: TaskContext) -> NextChecks | None:
+        """Return the checks of later tasks, if no item of this task waits for its turn."""
+        is_last = len(self.scheduler.started) == len(self.to_apply)
+        may_carry = is_last and not self._target_with_old_shells()
+        return self.checks_after(ctx) if self.checks_after and may_carry else None
+
+    def applied(self, result: ItemResult) -> None:
         if result.changed and result.failure is None:
             self.changed.add(result.index)
         self.journal.item_applied(result)

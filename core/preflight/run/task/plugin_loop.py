@@ -6,7 +6,7 @@ A plugin does not say what an item touches, so every check after the first chang
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property, partial
 
 from msgspec.structs import replace
@@ -19,7 +19,7 @@ from preflight.interfaces.module import (
     LoopOptions,
     OnItemResult,
 )
-from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler
+from preflight.run.task.item_scheduler import ApplyTurns, ItemScheduler
 from preflight.run.task.retries import retry_delays
 
 
@@ -60,12 +60,9 @@ class PluginLoopScheduler(ItemScheduler):
         self._due.clear()
 
     async def apply(
-        self,
-        to_apply: Sequence[int],
-        apply_item: Callable[[Item, CheckedItem], Awaitable[None]],
-        report: OnItemResult,
+        self, to_apply: Sequence[int], apply_turns: ApplyTurns, report: OnItemResult
     ) -> None:
-        """Apply the items in order. They take no locks, so they bypass ``apply_item``."""
+        """Apply the items in order. They take no locks, so they bypass ``apply_turns``."""
         assert isinstance(self._module, ItemsModule)
         for window in self._windows(to_apply, report):
             await self._module.apply_items(window, self._due, self._ctx, report, self._options())

@@ -145,7 +145,8 @@ async def test_diff_of_a_large_file_shows_the_changed_part(bench, config):
     config.write_text(f"a=1\n{filler}1\n2\n3\nb=1\n4\n5\n6\n{filler}")
     result = await bench.converge("file_line", path=str(config), like="b=*", line="b=2")
     part = "1\n2\n3\nb={}\n4\n5\n6\n"
-    assert result.changes == [Change(path=str(config), before=part.format(1), after=part.format(2))]
+    before, after = part.format(1), part.format(2)
+    assert result.changes == [Change(path=str(config), before=before, after=after, first_line=4002)]
     result = await bench.converge("file_line", path=str(config), regex=r"=\d", replace="=x")
     assert result.changes == [Change(path=str(config), before="a=1\nb=2\n", after="a=x\nb=x\n")]
     assert config.read_text() == f"a=x\n{filler}{part.format('x')}{filler}"
