@@ -56,7 +56,7 @@ async def test_loop_does_not_download_what_it_has_written(hosts, monkeypatch):
 @pytest.mark.parametrize("can_hash", [True, False])
 async def test_edit_by_someone_else_between_two_items_is_kept(hosts, monkeypatch, can_hash):
     if not can_hash:
-        monkeypatch.setattr("preflight.module_support.paths.inspection.SUM", "sum=")
+        monkeypatch.setattr("preflight.module_support.paths.inspection.script.SUM", "sum=")
 
     def edit_in_place(event):
         if isinstance(event, ItemFinished) and event.index == 0:

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from preflight.module_support.paths.inspection import _KIND
+from preflight.module_support.paths.inspection.script import _KIND
 from preflight.plugins.files import _POSIX_CAUSE
 from preflight.transfers.posix import _SCAN
 
