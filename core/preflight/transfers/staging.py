@@ -44,17 +44,16 @@ from preflight.text import format_bytes
 from preflight.transfers.delta.bases import SMALL_BYTES, OldFiles
 from preflight.transfers.digests import remember_digest
 from preflight.transfers.excludes import Excludes
-from preflight.transfers.folders import Folders
 from preflight.transfers.listed_files import ListedFile, expect_unwritten
 from preflight.transfers.lost_scripts import LostScripts
-from preflight.transfers.posix import PosixFolders
 from preflight.transfers.reconnecting import reconnecting
-from preflight.transfers.small_files import in_stream_order, parts_to_gzip, places_in_groups
 from preflight.transfers.staged_names import StagedNames, is_trace, top_of
 from preflight.transfers.tree import STAGING_NAME, Entry, Tree, folders_above
 
 if TYPE_CHECKING:
     from preflight.transfers.delta.sender import Sender
+    from preflight.transfers.folders import Folders
+    from preflight.transfers.posix import PosixFolders
 
 RECONNECT_S = 120.0
 """The time for which a transfer keeps reconnecting without making progress."""
@@ -71,10 +70,16 @@ class OvertakenError(ModuleError):
     """Another run has changed the destination during an upload, so the plan is out of date."""
 
 
+def _posix_folders(ctx: TaskContext) -> PosixFolders:
+    from preflight.transfers.posix import PosixFolders  # a small file does not need it
+
+    return PosixFolders(ctx)
+
+
 def folders_of(ctx: TaskContext) -> Folders:
     """Return the folder operations for the task's target."""
     if not is_windows(ctx):
-        return PosixFolders(ctx)
+        return _posix_folders(ctx)
     from preflight.transfers.windows.folders import WindowsFolders
 
     return WindowsFolders(ctx)
@@ -159,7 +164,7 @@ async def upload_file(
     if old and old.real_path and not is_windows(ctx):
         real_path = old.real_path
     elif not is_windows(ctx):
-        real_path = await reconnecting(lambda ctx: PosixFolders(ctx).follow_link(path), ctx)
+        real_path = await reconnecting(lambda ctx: _posix_folders(ctx).follow_link(path), ctx)
     staging = staging_beside(real_path, ctx)
     part = Part(staged_name(split_path(real_path, ctx)[1], sha256), source, size)
     old_files = _as_old_files(old, part, ctx) if old else None
@@ -170,7 +175,7 @@ async def upload_file(
     if is_windows(ctx):
         await folders_of(ctx).commit_file(path, staged.root, part, mode)
     else:  # the file has just been verified, so it need not be read again
-        signature = await PosixFolders(ctx).commit_and_sign(path, staged, part, mode)
+        signature = await _posix_folders(ctx).commit_and_sign(path, staged, part, mode)
         remember_digest(path, signature, sha256, ctx)
     return staged.sent_bytes
 
@@ -228,6 +233,8 @@ class Staging:
         old: OldFiles | None = None,
         postponed: frozenset[str] = frozenset(),
     ) -> None:
+        from preflight.transfers.small_files import places_in_groups  # a check does not need it
+
         self._postponed = postponed
         self._names = old.staged_names if old else None
         self._has_begun = False
@@ -431,6 +438,7 @@ class Staging:
     ) -> None:
         """Stage the files from the controller: first what the sender can build, then the rest."""
         from preflight.transfers.arrived import Arrived  # a check does not need it
+        from preflight.transfers.small_files import in_stream_order
 
         arrived = Arrived(lengths)
 
@@ -466,6 +474,8 @@ class Staging:
         If there are several small files, take them all, since at least their names and headers
         compress.
         """
+        from preflight.transfers.small_files import parts_to_gzip
+
         small = {part for part in names if part.size < SMALL_BYTES}
         small = small if len(small) > 1 else set[Part]()
         if self._sender and not self._sender.may_compress:
