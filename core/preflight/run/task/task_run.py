@@ -4,17 +4,22 @@
 the task's cancel scope, evaluates ``when``, and builds the module's context and the parts of the
 pipeline. If the pipeline ends in an exception (a cancel, a refusal by the review or a failure),
 it reports that instead. So every task emits exactly one ``task_finished``.
+
+Begin reading at :meth:`TaskRun.run`. A task passes through up to three stages:
+
+1. Before its check, it has no pipeline and no reporter. A skip or a failure is one event.
+2. It :attr:`~TaskRun.has_started` once the pipeline is built. If it then ends early, the reporter
+   first ends the items that are left.
+3. It :attr:`~TaskRun.has_reached_apply` once a check has found an item to change.
 """
 
 from __future__ import annotations
 
 import asyncio
 import logging
-import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import cast
 
 from msgspec.structs import replace
 
@@ -25,7 +30,6 @@ from preflight.events import NO_FACTS, MessageFacts, Status
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Planned, Touch, on_path
 from preflight.interfaces.module import (
     ApplyResult,
-    Args,
     CheckResult,
     ItemResult,
     ItemsModule,
@@ -37,17 +41,19 @@ from preflight.interfaces.module import (
     VerificationError,
 )
 from preflight.interfaces.shares import using_shares
-from preflight.interfaces.target import Become
 from preflight.plan.completed_tasks import item_identity
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.run.context import Modules, TargetContext
+from preflight.run.context import TargetContext
 from preflight.run.inputs.bundled_sources import unpack_for_plugin, verify_folders
 from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
 from preflight.run.review.task_review import TaskReview
 from preflight.run.state.model import PartialApply
+from preflight.run.task.become import become_of
+from preflight.run.task.builtin_calls import run_builtin
+from preflight.run.task.cancel_message import cancel_message
 from preflight.run.task.check_batching import (
     CheckedThrough,
     PreparedCheck,
@@ -60,17 +66,16 @@ from preflight.run.task.failed_facts import require_facts_of_config, root_scope
 from preflight.run.task.item_reporter import ItemReporter, SingleReporter
 from preflight.run.task.item_scheduler import ItemScheduler
 from preflight.run.task.journal import TaskJournal
-from preflight.run.task.locks import lock_resources, machine_id
+from preflight.run.task.locks import machine_id
 from preflight.run.task.lost_commands import require_ended
 from preflight.run.task.neighbours import TaskNeighbours
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
 from preflight.run.task.retries import RetryingModule
 from preflight.run.task.task_report import TaskReport
-from preflight.run.task.waits import TaskWaits
+from preflight.run.task.timeout import TaskTimeout
 from preflight.templating.results import Result
-from preflight.templating.scope import Scope
-from preflight.templating.template import evaluate_condition, render
+from preflight.templating.template import evaluate_condition
 
 _log = logging.getLogger(__name__)
 
@@ -129,7 +134,7 @@ class TaskRun:
         self._journal = TaskJournal(context, self._inputs, self.report, earlier)
         self._reporter: ItemReporter | None = None  # set when the pipeline is built
         self._to_apply: set[int] = set()  # filled by the pipeline
-        self._timer: asyncio.TimerHandle | None = None
+        self._timeout = TaskTimeout(partial(context.control.cancel, self._path, "timeout"))
         self.failure: PreflightError | None = None
 
     async def limit_to_due_items(self) -> bool:
@@ -147,7 +152,7 @@ class TaskRun:
         self.report.restart_clock()
         control = self._context.control
         if self._spec.timeout is not None:
-            self._start_timer(self._spec.timeout)
+            self._timeout.start(self._spec.timeout)
         try:
             async with (
                 using_shares(self._context.target),
@@ -158,7 +163,7 @@ class TaskRun:
                 name = self._context.host.name
                 waiting = partial(self.report.waits.waiting, "password")
                 try:
-                    with self._context.sudo.postponing(name, self._postpone, waiting):
+                    with self._context.sudo.postponing(name, self._timeout.postpone, waiting):
                         return await self._run_if_enabled(cancel_scope)
                 except PreflightError as exc:
                     await self._conclude_without_check(cancel_scope, exc)
@@ -171,8 +176,7 @@ class TaskRun:
         except PreflightError as exc:
             return self._failed(exc)
         finally:
-            if self._timer is not None:
-                self._timer.cancel()
+            self._timeout.stop()
 
     def prepare_checks(self, cancel_scope: CancelScope) -> Iterator[PreparedCheck]:
         """Yield the check of each item that will run, for prefetching.
@@ -255,11 +259,10 @@ class TaskRun:
             if stop.outcome == "lost":
                 description += ", and may still be running: its end could not be confirmed"
             return self._failed(PreflightError(Reason.TIMEOUT, description + stop.detail))
-        outcome = _cancel_outcome(stop, has_changed=self.report.has_changed)
         return self.report.finished(
             "cancelled",
             reason=Reason.TIMEOUT if by_timeout else Reason.CANCELLED,
-            message=f"{outcome} ({_cancel_cause(stop)}){stop.detail}",
+            message=cancel_message(stop, has_changed=self.report.has_changed),
         )
 
     async def _run_if_enabled(self, cancel_scope: CancelScope) -> Status:
@@ -350,7 +353,7 @@ class TaskRun:
             review=self._review,
             folder=folders[0],
             source_folders=folders,
-            become=self._become(),
+            become=become_of(self._inputs, context),
             used_secrets=items.secrets,
             find_secret=context.scope.secret,
             ignored_warnings=self._spec.ignored_warnings,
@@ -380,7 +383,7 @@ class TaskRun:
             is_first_check=context.only_checks and not context.dry_run,
             planned_effects=partial(_planned_effects, context),
             neighbours=TaskNeighbours(context, self._spec.key, partial(resolve_task, context)),
-            call_builtin=partial(_run_builtin, context.modules, self.report.waits),
+            call_builtin=partial(run_builtin, context.modules, self.report.waits),
         )
 
     def _pipeline_hooks(self) -> PipelineHooks:
@@ -418,32 +421,8 @@ class TaskRun:
                 module = CheckedThrough(module, partial(_known_check, rehearsed))
             elif self._checks is not None:
                 module = CheckedThrough(module, self._checks.single)
-        together = self._checks.together if self._checks else check_batch
-        scheduler_class = ItemScheduler
-        if self._takes_all_items(module):
-            from preflight.run.task.plugin_loop import PluginLoopScheduler  # few runs need it
-
-            scheduler_class = PluginLoopScheduler
-        scheduler = scheduler_class(
-            module,
-            items,
-            ctx,
-            context_for=partial(self._item_context, ctx),
-            effects_of=self._inputs.effects,
-            on_disabled=reporter.disabled,
-            on_outdated=self._results.forget,
-            concurrency=spec.concurrency,
-            retries=spec.retries,
-            check_together=together if items.is_loop and can_batch(spec, self._context) else None,
-        )
-        if self._inputs.module.scripts:
-            from preflight.run.task.script_secrets import guard_scripts
-
-            guard_scripts(self._inputs, ctx)
-        if (guards := self._context.template_guards) and spec.key in guards.tasks:
-            from preflight.run.task.late_templates import guard_templates  # few runs need it
-
-            guard_templates(guards, self._context, self._inputs, ctx)
+        scheduler = self._scheduler(module, ctx, reporter)
+        self._guard_params(ctx)
         return Pipeline(
             module=module,
             ctx=ctx,
@@ -459,23 +438,46 @@ class TaskRun:
             to_apply=self._to_apply,
         )
 
+    def _scheduler(self, module: Module, ctx: TaskContext, reporter: ItemReporter) -> ItemScheduler:
+        spec, items = self._spec, self._inputs.items
+        together = self._checks.together if self._checks else check_batch
+        scheduler_class = ItemScheduler
+        if self._takes_all_items(module):
+            from preflight.run.task.plugin_loop import PluginLoopScheduler  # few runs need it
+
+            scheduler_class = PluginLoopScheduler
+        return scheduler_class(
+            module,
+            items,
+            ctx,
+            context_for=partial(self._item_context, ctx),
+            effects_of=self._inputs.effects,
+            on_disabled=reporter.disabled,
+            on_outdated=self._results.forget,
+            concurrency=spec.concurrency,
+            retries=spec.retries,
+            check_together=together if items.is_loop and can_batch(spec, self._context) else None,
+        )
+
+    def _guard_params(self, ctx: TaskContext) -> None:
+        """Raise if a script would break a secret, or if a template has a certain mistake."""
+        if self._inputs.module.scripts:
+            from preflight.run.task.script_secrets import guard_scripts
+
+            guard_scripts(self._inputs, ctx)
+        if (guards := self._context.template_guards) and self._spec.key in guards.tasks:
+            from preflight.run.task.late_templates import guard_templates  # few runs need it
+
+            guard_templates(guards, self._context, self._inputs, ctx)
+
     async def _read_params(self, ctx: TaskContext) -> None:
         module, items = self._context.modules.get(self._spec.module), self._inputs.items
         if isinstance(module, SchemaModule) and items.indexes:
             known = map(items.known_args_of, items.indexes)
             self.report.shows_params = await module.read_params(known, ctx)
 
-    def _start_timer(self, seconds: float) -> None:
-        cancel = self._context.control.cancel
-        self._timer = asyncio.get_running_loop().call_later(seconds, cancel, self._path, "timeout")
-
-    def _postpone(self, seconds: float) -> None:
-        if self._timer is not None and not self._timer.cancelled():
-            self._timer.cancel()
-            self._start_timer(self._seconds_left() + seconds)
-
     def _seconds_left(self) -> float:
-        deadline = self._timer.when() if self._timer else self._context.check_deadline
+        deadline = self._timeout.deadline or self._context.check_deadline
         return deadline - asyncio.get_running_loop().time()
 
     async def _tell_rollout(self, checks: Sequence[ItemResult]) -> bool:
@@ -483,37 +485,7 @@ class TaskRun:
         if (on_checked := self._context.on_checked) is None:
             return False
         with self.report.waits.waiting("rollout"):
-            if self._timer is None:
-                return await on_checked(self._inputs, checks)
-            remaining_s = self._timer.when() - asyncio.get_running_loop().time()
-            self._timer.cancel()
-            has_waited = await on_checked(self._inputs, checks)
-        self._start_timer(remaining_s)
-        return has_waited
-
-    def _become(self) -> Become | None:
-        """Render ``become``, and register its password for masking."""
-        if self._spec.become is None:
-            return None
-        fields = cast("dict[str, object]", render(self._spec.become, self._inputs.scope))
-        # The rendered value may come from the target, so it is tested as data.
-        if "enabled" in fields and not evaluate_condition("enabled", Scope(item=fields)):
-            return None
-        windows = self._context.target.info.runtime_kind == "windows-powershell"
-        supported = "runas" if windows else "sudo"
-        method, user = str(fields.get("method") or supported), str(fields.get("user") or "root")
-        if method != supported:
-            description = (
-                f"become.method {method!r}: only {supported} is supported on this kind of target"
-            )
-            raise PreflightError(Reason.INVALID_PARAMS, description)
-        password = str(fields.get("password") or "").rstrip("\r\n")  # editors add a newline
-        self._context.hide(password)
-        share = str(fields.get("share") or "")
-        if share and not (windows and fields.get("user")):
-            description = "become.share needs a Windows target, and the share's user and password"
-            raise PreflightError(Reason.INVALID_PARAMS, description)
-        return Become(user=user, password=password, share=share)
+            return await self._timeout.paused_for(on_checked(self._inputs, checks))
 
     def _refused(self, refusal: ReviewError) -> Status:
         if self._reporter is not None:
@@ -547,41 +519,3 @@ class TaskRun:
 
 async def _known_check(check: CheckResult, _prepared: PreparedCheck) -> CheckResult:
     return check
-
-
-async def _run_builtin(
-    modules: Modules, waits: TaskWaits, name: str, args: Args, ctx: TaskContext, apply: bool
-) -> CheckResult:
-    """Serve a plugin that has a built-in module do a part of its check or apply."""
-    module = modules.builtin(name)
-    check = await module.check(args, ctx)
-    if apply and check.needs_change:
-        ctx.raise_if_refused()
-        async with lock_resources(
-            ctx.run.machine, check.resources, ctx.report_progress, partial(waits.waiting, "lock")
-        ) as had_to_wait:
-            state = check.state if check.reusable and not had_to_wait else None
-            await module.apply(args, replace(ctx, checked_state=state))
-    return check
-
-
-def _cancel_outcome(stop: Stopped, *, has_changed: bool) -> str:
-    if stop.outcome == "killed":
-        return "killed: its state is unknown"
-    if stop.outcome == "lost":
-        return "its end could not be confirmed: its state is unknown"
-    if stop.outcome == "nothing_running" and not has_changed:
-        return "not started"
-    return f"cancelled in {(time.monotonic() - stop.request.at) * 1000:.0f} ms"
-
-
-def _cancel_cause(stop: Stopped) -> str:
-    if stop.request.by == "fail_fast":
-        return "another target failed"
-    path, by = stop.request.path, stop.request.by
-    if by == "timeout":
-        return "the run's deadline passed"
-    origin = "by a signal" if by == "signal" else "by the operator"
-    if "/" in path:
-        return origin
-    return f"the {'target' if path else 'run'} was cancelled {origin}"

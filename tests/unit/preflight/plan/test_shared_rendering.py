@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import random
 from collections import deque
@@ -16,7 +17,7 @@ from preflight.plan.inventory_reads import InventoryReads
 from preflight.plan.planner import TargetPlan
 from preflight.request import Request
 from preflight.templating.derived import DerivedSecrets
-from preflight.templating.inventory import Memory
+from preflight.templating.inventory import Memory, Recorder
 from preflight.templating.results import Result
 from preflight.templating.scope import Scope
 from preflight.templating.template import render, render_text
@@ -170,3 +171,19 @@ def test_no_host_gets_the_value_of_another(tmp_path, read):
     texts = [render_text(template, Scope(vars=plan.vars, target=plan.names())) for plan in plans]
 
     assert texts == ["h0 h0", "h0 h1"]
+
+
+def test_answers_of_a_host_do_not_wait_for_the_garbage_collector(tmp_path: Path) -> None:
+    write_project(tmp_path, [{}] * 3, LISTING)
+    plans = prepare(Request(playbook=tmp_path / "site.yml")).plans
+    gc.collect()
+    gc.disable()
+    try:
+        for plan in plans:
+            reads = InventoryReads(plan.vars, plan.names())
+            reads.add_task(plan.tasks_of_run[0], {"a.j2": LISTING})
+            assert reads.values()
+        recorders = [each for each in gc.get_objects() if type(each) is Recorder]
+    finally:
+        gc.enable()
+    assert [each.answers for each in recorders if each.answers] == []
