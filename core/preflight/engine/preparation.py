@@ -65,7 +65,6 @@ from preflight.request import Request, load_request
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.rollout.outcome import targets_to_resume
 from preflight.run.rollout.planning import plan_waves
-from preflight.run.rollout.waves import is_all_at_once
 from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths
 from preflight.run.state.other_playbooks import OtherPlaybooks
@@ -218,7 +217,11 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         passed = without_tasks.intersection(retry.passed if retry else ())
         in_waves = partial(plan_waves, options, self.project, targets, has_health=has_health)
         rollout = in_waves(unproven, passed)
-        if rollout is None or not with_history or is_all_at_once(rollout):
+        if rollout is None or not with_history:
+            return rollout
+        from preflight.run.rollout.waves import is_all_at_once  # many runs have no waves
+
+        if is_all_at_once(rollout):
             return rollout
         unproven |= self._to_resume(targets)
         return in_waves(unproven, passed)

@@ -20,7 +20,6 @@ from preflight.project.rollout import (
     parse_soak,
     parse_waves,
 )
-from preflight.run.rollout.waves import fill_wave, repeated_entry
 from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
@@ -74,6 +73,8 @@ def _entry(project: Project, name: str) -> PlannedWave:
 
 def _divide(names: Sequence[str], entries: Sequence[PlannedWave], total: int) -> list[PlannedWave]:
     """Return the waves as they would be if all targets were healthy and needed a change."""
+    from preflight.run.rollout.waves import fill_wave, repeated_entry  # many runs have no waves
+
     waves: list[PlannedWave] = []
     for position, entry in enumerate(chain(entries, repeat(repeated_entry(entries)))):
         if not names:

@@ -35,7 +35,6 @@ from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import Counts, HealthChecked, HealthPhase
 from preflight.interfaces.logins import observe_logins
 from preflight.interfaces.target import Target
-from preflight.launchers.last_change import announce_change
 from preflight.notes.keeper import NoteKeeper
 from preflight.plan.ansible_facts import usable_facts, wanted_facts
 from preflight.plan.planner import TargetPlan
@@ -58,7 +57,6 @@ from preflight.run.target.reported_pass import ReportedPass
 from preflight.run.target.resumption import finished_changes, obstacles_to_retry
 from preflight.run.target.target_report import TargetReport
 from preflight.run.target.task_pass import TaskPass
-from preflight.run.task.retries import retry_delays
 from preflight.templating.derived import DerivedSecrets
 from preflight.templating.scope import Scope
 from preflight.warnings import Warn
@@ -269,6 +267,8 @@ class TargetRun:
             )
         await self._settle_notes(context)
         if tasks.may_have_changed:
+            from preflight.launchers.last_change import announce_change  # a check does without it
+
             await self._unless_cancelled(
                 partial(announce_change, target, self._plan.tasks, statuses)
             )
@@ -490,9 +490,12 @@ class TargetRun:
 
 
 async def _connect(target: Target, retries: int) -> None:
-    for delay_s in retry_delays(retries):
-        with suppress(TargetOfflineError):
-            await target.__aenter__()
-            return
-        await asyncio.sleep(delay_s)
+    if retries:
+        from preflight.run.task.retries import retry_delays  # few runs need it
+
+        for delay_s in retry_delays(retries):
+            with suppress(TargetOfflineError):
+                await target.__aenter__()
+                return
+            await asyncio.sleep(delay_s)
     await target.__aenter__()

@@ -53,7 +53,6 @@ from preflight.run.review.task_review import TaskReview
 from preflight.run.state.model import PartialApply
 from preflight.run.task.become import become_of
 from preflight.run.task.builtin_calls import run_builtin
-from preflight.run.task.cancel_message import cancel_message
 from preflight.run.task.check_batching import (
     CheckedThrough,
     PreparedCheck,
@@ -71,7 +70,6 @@ from preflight.run.task.lost_commands import require_ended
 from preflight.run.task.neighbours import TaskNeighbours
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
-from preflight.run.task.retries import RetryingModule
 from preflight.run.task.task_report import TaskReport
 from preflight.run.task.timeout import TaskTimeout
 from preflight.templating.results import Result
@@ -259,6 +257,8 @@ class TaskRun:
             if stop.outcome == "lost":
                 description += ", and may still be running: its end could not be confirmed"
             return self._failed(PreflightError(Reason.TIMEOUT, description + stop.detail))
+        from preflight.run.task.cancel_message import cancel_message  # few runs need it
+
         return self.report.finished(
             "cancelled",
             reason=Reason.TIMEOUT if by_timeout else Reason.CANCELLED,
@@ -330,6 +330,8 @@ class TaskRun:
         elif spec.read_only:
             module = ReadingModule(module, self._results)
         if spec.retries and not self._takes_all_items(module):
+            from preflight.run.task.retries import RetryingModule  # few runs need it
+
             module = RetryingModule(module, spec.retries)
         return module
 
