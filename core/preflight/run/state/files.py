@@ -243,7 +243,7 @@ def write_state(path: Path, state: PlaybookState) -> bytes:
     data = msgspec.json.format(msgspec.json.encode(state, order="deterministic")) + b"\n"
     durable = _has_unfinished_work(state)
     atomic_write(path, data, durable=durable)
-    with suppress(FileNotFoundError):
+    with suppress(OSError):  # Windows keeps them while they are read, but they no longer count
         additions.path_of(path).unlink()
         sync_directory(path.parent)
     if durable:

@@ -110,3 +110,18 @@ async def test_long_playbook_writes_in_line_with_its_tasks_and_keeps_its_last_ma
 
     killed.end()
     assert os.listdir(killed.path.parent) == [killed.path.name]
+
+
+def test_additions_that_cannot_be_removed_do_not_fail_the_write(file, monkeypatch):
+    unlink, left = os.unlink, additions.path_of(file.path)
+
+    def refuse(path):
+        if path == left:
+            raise PermissionError
+        unlink(path)
+
+    monkeypatch.setattr(os, "unlink", refuse)
+    newer = replace(NEXT, in_progress={"third": MARK})
+    file.write(newer)
+    assert left.exists()
+    assert stored(file.path) == newer
