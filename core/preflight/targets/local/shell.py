@@ -383,7 +383,8 @@ def _start_discarding(fd: int) -> None:
     It is orphaned to init, and keeps no other file, folder or variable of the run.
     """
     with suppress(OSError):  # the command itself has finished, so this must not fail it
-        os.set_blocking(fd, True)
+        if sys.platform != "win32":
+            os.set_blocking(fd, True)
         subprocess.call(
             ["sh", "-c", "exec 3<&0; cat <&3 3<&- &"],
             stdin=fd,
