@@ -32,6 +32,14 @@ replace_link() {
 """
 """Defines the atomic ``replace_link TO PATH``, which reads ``$owner`` and ``$group``."""
 
+# A link that replaces nothing and needs no owner appears atomically, with one process.
+_PUT_LINK = r"""
+put_link() {
+  if [ -n "$owner$group" ] || [ -e "$2" ] || [ -L "$2" ]; then replace_link "$@"
+  else ln -sn -- "$1" "$2" || exit 1; fi
+}
+"""
+
 # Only GNU's readlink reads many links in one process.
 _READ_LINKS = r"""
 if readlink -z "$1" >/dev/null 2>&1; then readlink -z "$@"
@@ -57,8 +65,8 @@ async def create_links(
 ) -> None:
     """Create or replace links, given by their names in ``root``."""
     owner = f"owner={permissions.owner or ''} group={permissions.group or ''}"
-    lines = [PROLOGUE, REPLACE_LINK, owner]
+    lines = [PROLOGUE, REPLACE_LINK, _PUT_LINK, owner]
     for name, link in links.items():
         folder, base = posixpath.split(posixpath.join(root, name))
-        lines.append(f"enter {quote(folder)}; replace_link {quote(link)} {quote(f'./{base}')}")
+        lines.append(f"enter {quote(folder)}; put_link {quote(link)} {quote(f'./{base}')}")
     expect(await ctx.exec("\n".join(lines)), f"cannot create the links in {root}")

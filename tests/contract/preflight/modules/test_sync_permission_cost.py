@@ -1,4 +1,4 @@
-"""A ``sync`` corrects the permissions of many files with a few processes."""
+"""A ``sync`` corrects the permissions of many files, and creates links, with few processes."""
 
 import os
 import shutil
@@ -43,6 +43,13 @@ async def test_files_of_a_folder_share_one_chmod(bench, dest, monkeypatch):
 async def test_files_of_a_folder_share_one_chown(bench, dest, monkeypatch):
     assert await count_calls("chown", bench, monkeypatch, dest=str(dest), owner="47001") <= 8
     assert {(dest / name).stat().st_uid for name in NAMES} == {47001}
+
+
+async def test_new_links_need_no_temporary_folder(bench, dest, monkeypatch):
+    for number in range(20):
+        (bench.folder / "src/a" / f"link{number}").symlink_to(f"../b/{number}")
+    assert await count_calls("mkdir", bench, monkeypatch, dest=str(dest)) <= 5
+    assert [os.readlink(dest / f"a/link{n}") for n in range(20)] == [f"../b/{n}" for n in range(20)]
 
 
 async def test_file_that_has_become_a_link_is_left_out(bench, dest):
