@@ -1,7 +1,9 @@
-"""A review covers several ``file_line`` tasks on one file."""
+"""A review covers several ``file_line`` tasks or loop items on one file."""
 
 import pytest
 
+from preflight.events import TaskFinished
+from tests.support.reviews import ReviewedSite
 from tests.support.site import Site, sh
 
 
@@ -42,3 +44,63 @@ def test_edit_of_a_line_that_an_earlier_edit_adds(tmp_path):
 def test_command_between_two_edits(tmp_path):
     tasks = edit(line="b"), sh("echo other >>conf"), edit(line="c")
     assert apply_reviewed(tmp_path, "a\n", *tasks) == "a\nb\nother\nc\n"
+
+
+def anchored(*pairs):
+    """Return a loop that adds each line after its anchor."""
+    params = {"path": "{{ vars.root }}/conf", "line": "{{ item[0] }}", "after": "{{ item[1] }}"}
+    return {"for_each": pairs, "file_line": params}
+
+
+@pytest.fixture
+def site(tmp_path):
+    site = ReviewedSite(tmp_path)
+    site.write("conf", "a=1\n")
+    return site
+
+
+async def test_item_follows_a_line_that_an_earlier_item_adds(site):
+    site.playbook({"loop": anchored(("x=1", "a=1"), ("y=1", "x=1"), ("z=1", "a=1"))})
+    review = (await site.check()).approve()
+    assert (await site.run(review=review)).outcomes == {"loop": "changed"}
+    assert site.read("conf") == "a=1\nz=1\nx=1\ny=1\n"
+    assert (await site.run(review=review)).outcomes == {"loop": "ok"}
+
+
+async def test_item_with_a_missing_anchor_names_it(site):
+    site.playbook({"loop": anchored(("x=1", "a=1"), ("y=1", "nosuch"))})
+    run = await site.run(review=(await site.check()).approve())
+    assert run.outcomes == {"loop": "failed"}
+    assert "has no line matching 'nosuch'" in run.tasks["loop"].error
+    assert site.read("conf") == "a=1\nx=1\n"
+
+
+@pytest.mark.parametrize("drifted", ["a=1\nb=1\n", "a=1\nx=1\n", "b=1\n"])
+async def test_drift_is_refused_although_an_item_waits(site, drifted):
+    site.playbook({"loop": anchored(("x=1", "a=1"), ("y=1", "x=1"))})
+    review = (await site.check()).approve()
+    site.write("conf", drifted)
+    assert list((await site.run(review=review)).refusals) == ["loop"]
+    assert site.read("conf") == drifted
+
+
+async def test_drift_after_the_rehearsal_fails_a_loop_whose_item_waits(site):
+    def drift(event):
+        if isinstance(event, TaskFinished) and event.name == "first":
+            site.write("conf", "a=1\nb=1\n")
+
+    site.write("other", "o=1\n")  # after a change, the whole loop would wait and accept any diff
+    first = {"file_line": {"path": "{{ vars.root }}/other", "line": "o=1"}}
+    site.playbook({"first": first, "loop": anchored(("x=1", "a=1"), ("y=1", "x=1"))})
+    run = await site.run(drift, review=(await site.check()).approve())
+    assert run.outcomes == {"first": "ok", "loop": "not-as-reviewed"}
+    assert site.read("conf") == "a=1\nb=1\n"
+
+
+async def test_edit_waits_for_a_loop_whose_item_waits(site):
+    later = {"file_line": {"path": "{{ vars.root }}/conf", "regex": "=1", "replace": "=2"}}
+    site.playbook({"loop": anchored(("x=1", "a=1"), ("y=1", "x=1")), "later": later})
+    check = await site.check()
+    assert check.tasks["later"].outlook.waits_for == ["loop"]
+    assert (await site.run(review=check.approve())).code == 0
+    assert site.read("conf") == "a=2\nx=2\ny=2\n"

@@ -131,6 +131,11 @@ class PendingChanges:
                 task, file.leaves, frozenset([task, *writers])
             )
 
+    def forget_content(self, task: str) -> None:
+        """Make the later edits of the files that ``task`` leaves wait, instead of build on it."""
+        for resource in [each for each, known in self._files.items() if known.task == task]:
+            self._kept_bytes -= len(self._files.pop(resource).content.data or b"")
+
 
 class TaskForecast:
     """Collects what one task of a dry run depends on, item by item."""
@@ -141,6 +146,7 @@ class TaskForecast:
         self._overlapping: set[str] = set()
         self.builds_on: set[str] = set()
         self.changing: set[int] = set()  # the items that need a change after the earlier ones
+        self.has_waiting_item = False  # its check has failed, but an earlier item may resolve that
 
     @property
     def inputs_wait_for(self) -> set[str]:
@@ -150,6 +156,7 @@ class TaskForecast:
     def foresee(self, result: ItemResult, effects: Effects) -> ItemResult:
         """Note the check of an item, and return it as it will be after the earlier changes."""
         key = self._spec.key
+        self.has_waiting_item |= result.provisional and result.failure is not None
         overlapping = self._pending.overlapping(effects)
         if rechecked := self._check_on_known_content(result, overlapping):
             result, writers = rechecked

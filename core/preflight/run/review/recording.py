@@ -100,6 +100,8 @@ class RecordingReview(TaskReview):
             effects = Effects()  # it changes nothing, so it leaves nothing unknown
         would_change = status in ("changed", "ignored") and not spec.read_only
         self._pending.add(spec, effects, self._waits_for, would_change=would_change)
+        if self._forecast.has_waiting_item:
+            self._pending.forget_content(spec.key)
 
     def fingerprint(self) -> str:
         if (bound := self._bound or self._as_written) is None:
@@ -127,7 +129,8 @@ class RecordingReview(TaskReview):
         findings, waits = self._findings, bool(self._waits_for)
         is_uncertain = waits or findings.has_failed
         if findings.failure and not self._inputs.spec.tolerates_failure:
-            is_uncertain = waits and findings.failure.reason in _RESOLVABLE
+            follows_changes = waits or self._forecast.has_waiting_item
+            is_uncertain = follows_changes and findings.failure.reason in _RESOLVABLE
         if is_uncertain:
             await self._bind_as_written(ctx)
             await findings.list_uncertain(ctx, findings.unchecked, self._pending.links, waits=waits)
