@@ -244,11 +244,14 @@ async def test_script_is_stored_where_it_fits_and_can_run(shell, folder) -> None
 
 
 async def test_account_that_cannot_enter_the_home_starts_in_an_empty_folder(server, folder):
-    empty, script = Path("/tmp/preflight-empty-plain"), "pwd; ls -A; ! touch stray 2>/dev/null"
+    # All servers share /tmp, and the folder is named after the account, so that needs its own name.
+    user = f"plain{server.port}"
+    run_on(server, f'echo "{user}:$(grep ^plain: /etc/passwd | cut -d: -f2-)" >>/etc/passwd')
+    empty, script = Path(f"/tmp/preflight-empty-{user}"), "pwd; ls -A; ! touch stray 2>/dev/null"
     run_on(server, "mount -t tmpfs none /dev/shm")
     server.home("free").chmod(0o700)
     try:
-        async with bench_on(server, folder, "plain") as bench:
+        async with bench_on(server, folder, user) as bench:
             for form in FORMS[:5]:
                 await run_as(form, bench, script)
             assert bench.lines == [("out", str(empty))] * 5
@@ -258,7 +261,7 @@ async def test_account_that_cannot_enter_the_home_starts_in_an_empty_folder(serv
             empty.rmdir()
             empty.symlink_to(server.home("plain"))
             await run_as("script", bench, script)
-            assert bench.lines[-1] == ("out", "/dev/shm/preflight-empty-plain")
+            assert bench.lines[-1] == ("out", f"/dev/shm/preflight-empty-{user}")
     finally:
         server.home("free").chmod(0o755)
         with suppress(FileNotFoundError):
