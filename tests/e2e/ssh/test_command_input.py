@@ -87,17 +87,22 @@ def test_windows(tmp_path):
 
 
 def test_cancel_ends_a_command_that_reads_its_input(tmp_path, folder, hosts):
-    script = f"read -r line; echo $$ >{folder}/pid; while read -r line; do sleep 60; done"
+    script = f"cd {folder}; read -r line; : >started; while read -r line; do sleep 60; done"
     call = f"handle.run_command({script!r}, stdin='{SECRET}\\n' * 99999, env={{'A': '{SECRET}'}})"
     write(tmp_path, hosts, call, 1)
-    pid = folder / "pid"
+
+    def pids():  # $$ would be the number in the server's own pid namespace
+        found = psutil.process_iter(["cwd"])
+        return [process.pid for process in found if process.info["cwd"] == str(folder)]
+
     with RunningCommand(tmp_path, ["check", "site.yml"]) as command:
-        wait_until(lambda: pid.exists() and pid.read_text())
+        wait_until((folder / "started").exists)
+        assert pids()
         for process in psutil.process_iter(["cmdline"]):
             assert SECRET not in " ".join(process.info["cmdline"] or ())
         command.send(signal.SIGINT)
         assert command.end().code == 130
-    wait_until(lambda: gone([int(pid.read_text())]))
+    wait_until(lambda: gone(pids()))
 
 
 def test_host_refuses_input_that_it_cannot_pass_on(tmp_path):
