@@ -59,7 +59,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: astral-sh/setup-uv@v10.0.1 # it has no tag for a major version
-      - run: uv run preflight demo
+      - run: uv run --no-dev preflight demo
       - run: uv run pytest tests/unit/preflight/project tests/unit/preflight/templating tests/unit/preflight/parsing tests/unit/preflight/plan tests/unit/preflight_sdk
 
   windows:
@@ -78,7 +78,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: astral-sh/setup-uv@v10.0.1 # it has no tag for a major version
-      - run: uv run preflight demo
+      - run: uv run --no-dev preflight demo
       - run: uv run pytest tests/unit/preflight/templating tests/unit/preflight/plan
       - name: Diagnose the local machine
         if: ${{ !cancelled() }}

@@ -69,7 +69,7 @@ KIOSK_PAGES = {
 """Pages whose ``site.yml`` is not run, because it would make this machine a kiosk."""
 
 SUBSTITUTIONS = {
-    "uv run ": "",  # the same command, in a clone
+    "uv run --no-dev ": "",  # the sandbox's installation has no development tools either
     " | source": "",  # fish syntax
     " | Out-String | Invoke-Expression": "",  # PowerShell syntax
     "--soak 2m": "--soak 1s",
@@ -86,7 +86,7 @@ SUBSTITUTIONS = {
 QUIT_DEMO = (1, "so the rollout stopped", "q", "so no other kiosk changed", "q")
 
 INTERACTIVE = {
-    "uv run preflight-tui demo": QUIT_DEMO,
+    "uv run --no-dev preflight-tui demo": QUIT_DEMO,
     "preflight-tui": (0, "lobby-1", "q"),
     "preflight-tui demo": QUIT_DEMO,
     "preflight-tui demo --probe 60": (130, "probing: 1 s", "c", " Cancel ", "C", "CANCELLED", "qq"),
