@@ -8,7 +8,8 @@ A warning is made as ``Warn.NAME.saying(text)``, and then takes one of two route
   the same policy.
 """
 
-from preflight.warnings.names import RETIRED, NamedWarning, Warn, named_text, script_warning
+from preflight.warnings.catalogue import RETIRED, Warn, script_warning
+from preflight.warnings.names import NamedWarning, named_text
 from preflight.warnings.policy import Level, WarningPolicy
 
 __all__ = [

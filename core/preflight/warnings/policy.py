@@ -10,7 +10,8 @@ import msgspec
 
 from preflight.advice import Advice
 from preflight.errors import ConfigError, Problem, sort_problems
-from preflight.warnings.names import Default, NamedWarning, Warn, named_text
+from preflight.warnings.catalogue import Warn
+from preflight.warnings.names import Default, NamedWarning, named_text
 
 Level: TypeAlias = Literal["ignore", "warn", "error"]
 

@@ -64,7 +64,7 @@ def test_generated_pages_are_current() -> None:
         for path, text in generated_pages(DOCS).items()
         if not path.is_file() or path.read_text(encoding="utf-8") != text
     ]
-    assert stale == [], f"edit the module or action.yml, not its page, and run: uv run {COMMAND}"
+    assert stale == [], f"edit the source file, not its page, and run: uv run {COMMAND}"
     assert {path.stem for path in (DOCS / "reference/modules").iterdir()} == set(BUILTINS), (
         "delete the page of a removed module from docs/reference/modules/"
     )

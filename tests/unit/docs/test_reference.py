@@ -10,8 +10,6 @@ import pytest
 
 from preflight.errors import Reason
 from preflight.events import Event
-from preflight.warnings import RETIRED, Warn
-from preflight.warnings.names import Default
 from preflight_tui.command.parser import parse
 from preflight_tui.command.registry import COMMANDS, Command
 
@@ -27,22 +25,6 @@ def _rows(page: str) -> set[str]:
 
 def test_documented_error_codes_match_the_code() -> None:
     assert _rows("reference/errors.md") == set(Reason)
-
-
-def test_every_warning_has_an_entry_with_an_example() -> None:
-    text = (DOCS / "reference/warnings.md").read_text()
-    entries = re.findall(r"^### `(\w+)`\n(.*?)(?=^##|\Z)", text, re.MULTILINE | re.DOTALL)
-    assert sorted(name for name, _ in entries) == sorted(Warn)
-    assert [name for name, entry in entries if "`" not in entry] == []
-    assert RETIRED.isdisjoint(Warn)
-
-
-def test_every_entry_begins_with_the_default_level_of_its_warning() -> None:
-    text = (DOCS / "reference/warnings.md").read_text()
-    shown = dict(re.findall(r"^### `(\w+)`\n\n(\S*)", text, re.MULTILINE))
-    assert shown == {
-        name: "**Warning.**" if name.default is Default.WARN else "**Error.**" for name in Warn
-    }
 
 
 def test_every_event_is_in_the_reference() -> None:

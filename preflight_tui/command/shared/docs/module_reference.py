@@ -6,13 +6,10 @@ the blocks marked ``<!-- generated: NAME -->``, and the table of inputs in each 
 
 from __future__ import annotations
 
-import ast
-import inspect
 import json
 import re
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from itertools import pairwise
 from pathlib import Path
 from typing import NamedTuple, get_args
 
@@ -26,6 +23,8 @@ from preflight.modules import BUILTINS, reference_text
 from preflight.project.playbook.ansible import equivalents
 from preflight.templating.ansible_names import NAMES
 from preflight.templating.inputs import Input
+from preflight_tui.command.shared.docs.docstrings import attribute_docstrings
+from preflight_tui.command.shared.docs.warning_reference import warning_entries
 
 COMMAND = "python -m preflight_tui.command.shared.docs.module_reference"
 _NOTICE = f"<!-- Generated from the module's source file by: {COMMAND} -->"
@@ -66,7 +65,7 @@ def params_of(kind: type[msgspec.Struct]) -> list[Param]:
     """Describe the fields of a params type, the required ones first."""
     info = types.type_info(kind)
     assert isinstance(info, types.StructType)
-    descriptions = _attribute_docstrings(kind)
+    descriptions = _field_descriptions(kind)
     return [
         Param(
             field.encode_name,
@@ -79,17 +78,11 @@ def params_of(kind: type[msgspec.Struct]) -> list[Param]:
     ]
 
 
-def _attribute_docstrings(kind: type) -> dict[str, str]:
+def _field_descriptions(kind: type) -> dict[str, str]:
     docstrings: dict[str, str] = {}
     for base in reversed(kind.__mro__[: kind.__mro__.index(msgspec.Struct)]):
-        (definition,) = ast.parse(inspect.getsource(base)).body
-        assert isinstance(definition, ast.ClassDef)
-        for pair in pairwise(definition.body):
-            match pair:
-                case ast.AnnAssign(ast.Name(name)), ast.Expr(ast.Constant(str(text))):
-                    docstrings[name] = " ".join(text.split())
-                case _:
-                    pass
+        for name, text in attribute_docstrings(base).items():
+            docstrings[name] = " ".join(text.split())
     return docstrings
 
 
@@ -219,6 +212,7 @@ _BLOCKS: dict[str, Callable[[], str]] = {
     "elevation": lambda: _grouped("needs elevation", lambda it: it.elevation and it.elevation.when),
     "trials": lambda: _grouped("resource", lambda it: it.trial and it.trial.__doc__),
     "ansible": _ansible_modules,
+    "warnings": warning_entries,
     "names": lambda: _table(
         ("name", "value"), ((f"`{name}`", entry.meaning) for name, entry in NAMES.items())
     ),

@@ -17,7 +17,7 @@ HOMONYMS = {"url", "username", "args", "state", "keyboard", "rotate"}
 INPUTS = ACTION["inputs"].keys() - HOMONYMS
 REGISTRIES = {
     ENGINE / "builtin_actions/__init__.py",
-    ENGINE / "warnings/names.py",
+    ENGINE / "warnings/catalogue.py",
     TUI / "views/changes/describers.py",
 }
 OWN_COMMAND = ENGINE / "slides.py"  # it is about kiosks alone, but reads the status, a higher layer
