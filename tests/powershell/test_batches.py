@@ -13,7 +13,7 @@ from preflight.events import ItemFinished, TaskFinished
 from preflight.interfaces.target import Script
 from preflight.modules.windows.support import scripted
 from preflight.run.target import prefetch
-from preflight.run.task import check_batching, locks, task_run
+from preflight.run.task import check_batching, locks, task_setup
 from preflight.targets.ssh.shell import RemoteShell
 from tests.support.builtin_run import run_tasks
 from tests.support.folders import read_tree
@@ -155,7 +155,7 @@ async def test_batching_changes_no_result(
         return (results, read_tree(root), machine["registry"], hives), count_trips(target)
 
     batched = [await run(dry_run=dry_run) for dry_run in (True, False)]
-    for module in (prefetch, task_run):
+    for module in (prefetch, task_setup):
         monkeypatch.setattr(module, "can_batch", lambda *_: False)
     plain = [await run(dry_run=dry_run) for dry_run in (True, False)]
 

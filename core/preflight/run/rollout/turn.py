@@ -27,7 +27,7 @@ from preflight.run.rollout.gate import FirstCheckResult, Gate, Sources, Stage, T
 from preflight.run.rollout.outcome import failed_checks
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
-from preflight.run.task.task_run import resolve_task
+from preflight.run.task.task_setup import resolve_task
 
 _UNFORESEEN = "another diff than in the first check"
 

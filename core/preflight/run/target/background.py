@@ -15,7 +15,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.plugin_sources import DESTINATION_PARAM
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.run.task.task_run import resolve_task
+from preflight.run.task.task_setup import resolve_task
 from preflight.templating.scope import has_template
 
 

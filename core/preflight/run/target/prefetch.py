@@ -60,7 +60,8 @@ from preflight.run.task.check_batching import (
 )
 from preflight.run.task.own_guards import check_with_answer, only_fetching
 from preflight.run.task.results import silent_success
-from preflight.run.task.task_run import TaskRun, resolve_task
+from preflight.run.task.task_run import TaskRun
+from preflight.run.task.task_setup import resolve_task
 
 _MIN_BATCH = 3  # a small batch after a change, since more changes are likely
 

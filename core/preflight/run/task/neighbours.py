@@ -1,4 +1,4 @@
-"""Find the neighbours of a task, for the few modules that ask. Nothing is rendered before that."""
+"""Tell the few modules that ask about a target's other tasks. Nothing is rendered before that."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 
 from preflight.errors import PreflightError
+from preflight.interfaces.effects import Effects, Planned
 from preflight.interfaces.neighbours import AppliedItem, Neighbour, Neighbours
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.project.playbook.model import TaskSpec
@@ -15,6 +16,22 @@ from preflight.run.inputs.task_inputs import TaskInputs
 
 _Position = tuple[int, int]  # of the task in the playbook, and of the item in its loop
 _ByResource = dict[Resource, list[tuple[_Position, Neighbour]]]
+
+
+def planned_effects(
+    context: TargetContext, resolve: Callable[[TaskSpec], TaskInputs]
+) -> list[Effects]:
+    """Return what the target's tasks declare that they do, whatever their tags."""
+    effects: list[Effects] = []
+    for spec in context.tasks:
+        if spec.reads:
+            continue  # a check and an apply must agree, but their results may differ
+        inputs = resolve(spec)
+        task = Planned(spec, Scopes(context.scope, context.results.get).is_enabled)
+        with suppress(PreflightError):  # reported when that task runs
+            for _, args in inputs.items.runnable():
+                effects.append(inputs.effects(args)._replace(task=task))
+    return effects
 
 
 class TaskNeighbours(Neighbours):

@@ -17,7 +17,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs import task_basis
 from preflight.run.state.digests import significant_fields
 from preflight.run.target import prefetch
-from preflight.run.task import check_batching, task_run
+from preflight.run.task import check_batching, task_setup
 from tests.support.builtin_run import run_tasks
 from tests.support.modules import CountedTarget
 
@@ -296,7 +296,7 @@ async def test_batching_does_not_alter_item_events(
     ]
 
     async def item_events(task: dict[str, object], can_batch) -> list[ItemFinished]:
-        monkeypatch.setattr(task_run, "can_batch", can_batch)
+        monkeypatch.setattr(task_setup, "can_batch", can_batch)
         shutil.rmtree(root, ignore_errors=True)
         (root / "folder").mkdir(parents=True)
         (root / "file").write_text("x")

@@ -10,7 +10,7 @@ from preflight.events import TaskFinished, TaskStarted, TaskWaiting
 from preflight.interfaces.module import CheckResult
 from preflight.run.sudo.asker import _Source
 from preflight.run.sudo.messages import Nobody, SudoAnswer, SudoReply
-from preflight.run.task import locks, task_run
+from preflight.run.task import locks, task_run, task_setup
 from preflight.run.task.waits import TaskWaits
 from tests.support.runner_harness import FakeModule, RunnerHarness, run, task
 from tests.support.waiting import advance_clock, eventually
@@ -38,7 +38,7 @@ def test_a_wait_for_a_lock_is_reported(monkeypatch):
         return CheckResult(needs_change=True, resources=resources)
 
     monkeypatch.setattr(FakeModule, "check", check)
-    monkeypatch.setattr(task_run, "machine_id", lambda *_: machine)
+    monkeypatch.setattr(task_setup, "machine_id", lambda *_: machine)
     held = locks._locks_for(machine, resources)
     assert locks._try_acquire_all(held)
     harness = RunnerHarness([task("a")])
