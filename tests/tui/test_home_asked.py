@@ -255,9 +255,9 @@ async def test_asking_keeps_what_a_run_has_asked_for_meanwhile():
     edit("site.yml", "targets: all\n", "")
     edit("other.yml", "", "targets: all\ntasks: [{debug: {msg: hello}}]")
     sources = Sources(Orders({}, {}, {}, ["alpha"]), PluginSearch(), "", None)
-    assert await sources.playbooks_of("alpha") == []
+    assert await sources.health.playbooks_of("alpha") == []
     await run("health", "site.yml", "-t", "alpha")
-    await sources.record_asked()
+    await sources.health.record_asked()
     assert (await refresh(), checked()) == ("", ["alpha", "alpha"])
 
 

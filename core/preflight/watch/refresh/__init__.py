@@ -2,5 +2,6 @@
 
 The console decides what is due, and sends orders (``messages.py``) to one long-lived process. That
 visits each machine in a task of its own (``visits.py``), and stores what it finds where every
-other command does.
+other command does. The visits of one batch of orders share a reading of the project
+(``sources.py``).
 """

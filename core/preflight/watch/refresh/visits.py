@@ -68,7 +68,7 @@ class Visits:
         try:
             self._sources = Sources(orders, self._plugins, self._identity, self._sources)
             if orders.asked:  # now, since an edit may come before a machine's turn does
-                await self._sources.record_asked()
+                await self._sources.health.record_asked()
         except (ConfigError, PreflightError, OSError) as exc:
             for number in orders.orders:
                 self._send(Done(number, str(exc)))
@@ -93,7 +93,7 @@ class Visits:
         error, visit = "", None
         try:
             async with self._slots[order.is_visible].slot(strict=True), self._connections:
-                host = sources.host(order)
+                host = sources.credentials.host(order)
                 with asking_for_sudo(self._make_operator()) as asker:
                     if order.kind == "picture":
                         await self._capture(order, host, sources)
@@ -106,7 +106,8 @@ class Visits:
         except Exception as exc:  # the console waits for an answer, and the others must go on
             error = f"internal error: {type(exc).__name__}: {exc}"
         skipped = visit.skipped if visit else ""
-        self._send(Done(number, debug_log.mask(error), sources.question, skipped))
+        question = sources.credentials.open_question
+        self._send(Done(number, debug_log.mask(error), question, skipped))
 
     async def _capture(self, order: Order, host: Host, sources: Sources) -> None:
         last_seen = LastSeenRecorder(sources.project.folder)
@@ -192,18 +193,18 @@ class _Visit:
 
     async def _check_health(self, target: Target) -> None:
         sources, name, failure = self._sources, self._host.name, None
-        if sources.has_lost_checks(name):
+        if sources.health.has_lost_checks(name):
             self.skipped = "edited"
-        for playbook in await sources.playbooks_of(name):
+        for playbook in await sources.health.playbooks_of(name):
             # A check would send the password that sudo has just refused.
             is_refused = self._asker.has_outdated_password(name) and not self._order.is_asked
             if is_refused or self._gives_way():
                 break
             try:
-                if reason := await sources.reason_to_wait(playbook, name):
+                if reason := await sources.health.reason_to_wait(playbook, name):
                     self.skipped = self.skipped or reason
                     continue
-                engine = sources.health_run(playbook, name)
+                engine = sources.health.health_run(playbook, name)
                 engine.borrow(self._host, target, self._asker, may_wake_screen=self._order.may_wake)
                 await run_unnoticed(engine, name, sources.applies)
             except (ConfigError, PreflightError) as exc:  # the other playbooks still count
