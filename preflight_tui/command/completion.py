@@ -92,7 +92,9 @@ def _argument_candidates(parser: Parser, before: Sequence[str], prefix: str) -> 
 def _values(action: Action, before: Sequence[str], prefix: str) -> Candidates:
     """Return an argument's possible values, or nothing for files and free text."""
     if action.choices is not None:
-        return [(str(choice), "") for choice in action.choices]
+        # The metavar of --output leaves out the choices that have no effect on the command.
+        listed = action.metavar.split("|") if isinstance(action.metavar, str) else action.choices
+        return [(str(choice), "") for choice in listed]
     name = action.option_strings[-1] if action.option_strings else f"{action.metavar}"
     tags = partial(_tags, before)
     if provider := {**_LISTS, "--tags": tags, "--skip-tags": tags}.get(name):

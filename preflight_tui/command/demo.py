@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 
 from preflight.errors import ConfigError
 from preflight_tui.command.parser import Parser
-from preflight_tui.command.shared.flags import add_run_flags
+from preflight_tui.command.shared.flags import CONSOLE_FLAGS, add_run_flags
 from preflight_tui.command.shared.running import in_console
 
 if TYPE_CHECKING:
     from preflight.request import Request
 
-HELP_FLAGS = ("--probe", "--probe-mode", "--no-ui", "--theme", "--ascii", "--debug", "--help")
+HELP_FLAGS = ("--probe", "--probe-mode", *CONSOLE_FLAGS, "--debug", "-h", "--help")
 SCENARIOS = (  # importing them would slow the start
     "green, running, failures, stopping, killed, finished-first, lost, plugins, no-plugins, "
     "hostile, fleet, wire, review"

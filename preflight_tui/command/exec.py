@@ -21,6 +21,7 @@ from preflight_tui.command.shared import piped_input
 from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
     COMMAND_WITHOUT_DASHES,
+    CONSOLE_FLAGS,
     add_become_user_flag,
     add_module_flags,
     add_plugin_flags,
@@ -33,6 +34,7 @@ from preflight_tui.command.shared.flags import (
 if TYPE_CHECKING:
     from preflight.engine.lifecycle import Engine
 
+HIDDEN_FLAGS = CONSOLE_FLAGS
 _MODULE_FLAGS = ("--params", "--config", "--apply", "--plugin-dir", "--plugin-dir-only")
 
 

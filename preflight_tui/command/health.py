@@ -5,11 +5,15 @@ from __future__ import annotations
 from argparse import ArgumentParser, Namespace
 
 from preflight_tui.command.shared.flags import (
+    CONSOLE_FLAGS,
     add_bundle_flags,
     add_playbook_flags,
     add_run_flags,
     bundle_usage_error,
 )
+
+# A health check neither uploads nor compares files.
+HIDDEN_FLAGS = (*CONSOLE_FLAGS, "--bandwidth-limit", "--checksum")
 
 
 def add_arguments(parser: ArgumentParser) -> None:

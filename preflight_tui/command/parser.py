@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import importlib
 from argparse import SUPPRESS, Action, ArgumentParser, Namespace, RawDescriptionHelpFormatter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NoReturn, Protocol, cast
 
@@ -12,7 +12,12 @@ from preflight.errors import EXIT_USAGE
 from preflight.parsing.suggest import did_you_mean
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
 from preflight_tui.command.shared.flag_options import LAST, Flag, Group, group_flags
-from preflight_tui.command.shared.flags import COMMAND_WITHOUT_DASHES, EXIT_CODES, add_console_flags
+from preflight_tui.command.shared.flags import (
+    COMMAND_WITHOUT_DASHES,
+    CONSOLE_FLAGS,
+    EXIT_CODES,
+    add_console_flags,
+)
 from preflight_tui.command.spelling import SpellingError, ansible_hint, spell_out
 from preflight_tui.views.text.wording import first_few
 
@@ -24,7 +29,8 @@ class _CommandModule(Protocol):
     """The interface of a command's module.
 
     It may also define ``usage_error(args)``, which returns a message for conflicting arguments,
-    and ``HELP_FLAGS``, the only flags that its help lists.
+    and ``HIDDEN_FLAGS``, the shared flags that have no effect on this command. Alternatively,
+    ``HELP_FLAGS`` names the only flags that are not hidden. A hidden flag is still accepted.
     """
 
     def add_arguments(self, parser: ArgumentParser) -> None: ...
@@ -39,7 +45,7 @@ class Parser(ArgumentParser):
 
     def __init__(self, prog: str, description: str) -> None:
         self.arguments: list[Action] = []
-        self.help_flags: Sequence[str] = ()
+        self.command: Command | None = None  # whose examples the help shows
         self.flags: dict[str, Flag] = {}  # under each of their names, including hidden flags
         # Abbreviations are expanded by spelling.py.
         super().__init__(prog=prog, description=description, allow_abbrev=False, add_help=False)
@@ -48,7 +54,7 @@ class Parser(ArgumentParser):
             "--help",
             action="help",
             help="show this help message and exit",
-            group=Group.COMMON,
+            group=Group.ADVANCED,
         )
 
     def add_argument(
@@ -69,6 +75,11 @@ class Parser(ArgumentParser):
             self.flags[name] = Flag(action, group, position, lifts_safeguard)
         return action
 
+    def hide(self, names: Iterable[str]) -> None:
+        """Remove flags from the help, from completion and from hints. They are still accepted."""
+        for name in names:
+            self.flags[name].action.help = SUPPRESS
+
     @property
     def options(self) -> dict[str, Action]:
         """The public flags, under each of their names."""
@@ -81,12 +92,18 @@ class Parser(ArgumentParser):
         return [action for action in self.arguments if not action.option_strings]
 
     def format_help(self) -> str:
-        """Return the help, with the common flags first and the others in groups."""
+        """Return the help: the examples, then the common flags, and then the others."""
+        from preflight_tui.command.examples import format_examples  # only the help needs them
+
+        introduction = self.formatter_class(prog=self.prog)
+        introduction.add_usage(self.usage, self.arguments, [])
+        introduction.add_text(self.description)
+        examples = [format_examples(self.command)] if self.command else []
+        return "\n".join([introduction.format_help(), *examples, self._format_arguments()])
+
+    def _format_arguments(self) -> str:
         formatter = self.formatter_class(prog=self.prog)
-        formatter.add_usage(self.usage, self.arguments, [])
-        formatter.add_text(self.description)
-        names = self.help_flags or self.flags
-        listed = list(dict.fromkeys(self.flags[name] for name in names))  # -v and --verbose are one
+        listed = list(dict.fromkeys(self.flags.values()))  # -v and --verbose are one
         sections = {"positional arguments": self.positionals, **group_flags(listed)}
         for heading, actions in sections.items():
             formatter.start_section(heading)
@@ -178,13 +195,13 @@ def build_parser(command: Command, name: str) -> Parser:
     """Build a command's parser, with ``name`` as the program name."""
     description = f"{command.summary[0].upper()}{command.summary[1:]}."
     parser = Parser(name, description)
+    parser.command = command
     if command.subcommands:
         _list_subcommands(parser, GROUPS if command is ROOT else {"commands": command.subcommands})
         return parser
     module = _import_command(command)
     module.add_arguments(parser)
-    parser.help_flags = getattr(module, "HELP_FLAGS", ())
-    if "--output" in parser.options and "--verbose" not in parser.options:
+    if "--output" in parser.flags and "--verbose" not in parser.flags:
         _accept_legacy_output_flags(parser)
     parser.add_argument(
         "--debug",
@@ -193,6 +210,9 @@ def build_parser(command: Command, name: str) -> Parser:
         group=Group.ADVANCED,
         position=8,
     )
+    parser.hide(getattr(module, "HIDDEN_FLAGS", ()))
+    if shown := getattr(module, "HELP_FLAGS", ()):
+        parser.hide(name for name in parser.flags if name not in shown)
     # The console passes these to the commands that it starts.
     parser.add_argument("--engine-logins", default="", help=SUPPRESS)  # a target on each line
     parser.add_argument("--engine-ready-fd", type=int, default=-1, help=SUPPRESS)
@@ -206,7 +226,7 @@ def build_parser(command: Command, name: str) -> Parser:
 def _accept_legacy_output_flags(parser: Parser) -> None:
     """Accept and ignore the flags that Preflight 1.0 allows wherever it has ``--output``."""
     parser.add_argument("-v", "--verbose", action="store_true", default=SUPPRESS, help=SUPPRESS)
-    if "--max-fail-lines" not in parser.options:
+    if "--max-fail-lines" not in parser.flags:
         parser.add_argument("--max-fail-lines", type=int, default=SUPPRESS, help=SUPPRESS)
 
 
@@ -311,4 +331,6 @@ def top_parser(prog: str) -> Parser:
     parser.add_argument("--no-ui", action="store_true", help="print text; do not open the console")
     add_console_flags(parser)
     parser.add_argument("--version", action="store_true", help="print the version")
+    if prog == "preflight":  # it has no home screen
+        parser.hide(CONSOLE_FLAGS)
     return parser

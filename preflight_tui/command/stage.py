@@ -55,6 +55,7 @@ from preflight.sources.sync_memory import SyncMemory
 from preflight.system.locks import file_lock
 from preflight.validation.plugin_marks import MarkedValues
 from preflight.warnings import Warn
+from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
     add_output_flags,
     add_playbook_flags,
@@ -87,6 +88,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         dest="plaintext_secrets",
         action="store_true",
         help="store secrets decrypted, so that no key is needed",
+        group=Group.BUNDLES,
         lifts_safeguard=True,
     )
     parser.add_argument("--sign", type=Path, metavar="KEY", help="sign the bundles with an SSH key")
@@ -104,12 +106,14 @@ def add_arguments(parser: ArgumentParser) -> None:
         type=Path,
         metavar="DIR",
         help="build preflight.pyz from these wheels, without downloading",
+        group=Group.BUNDLES,
     )
     parser.add_argument(
         "--plugin-python",
         type=_python_version,
         metavar="3.N",
         help="the targets' Python, for plugins' dependencies (default: that of preflight.pyz)",
+        group=Group.PLUGINS,
     )
     add_output_flags(parser)
 

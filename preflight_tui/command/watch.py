@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED, EXIT_OK, ConfigError
+from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
     add_concurrency_flag,
     add_output_flags,
@@ -58,6 +59,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         default="10m",
         metavar="TIME",
         help="give up on a target's check after TIME (default: 10m)",
+        group=Group.LIMITS,
     )
     add("--test-alerts", action="store_true", help="only send a test message to each destination")
     add("-q", "--quiet", action="store_true", help="print only errors of watch itself")

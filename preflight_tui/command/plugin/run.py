@@ -18,6 +18,7 @@ from preflight.request import Request
 from preflight_tui.command.plugin.common import search_for
 from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
+    CONSOLE_FLAGS,
     add_become_user_flag,
     add_module_flags,
     add_plugin_flags,
@@ -29,6 +30,8 @@ from preflight_tui.command.shared.flags import (
 from preflight_tui.command.shared.running.execution import run_request
 from preflight_tui.command.shared.running.one_off import module_playbook, saved_playbook
 
+# It has only one target, and is always verbose.
+HIDDEN_FLAGS = (*CONSOLE_FLAGS, "--concurrency", "--processes", "--fail-fast", "--verbose")
 _DEBUGGING_S = 24 * 3600.0  # a breakpoint may come before the handshake
 
 

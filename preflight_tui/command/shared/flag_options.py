@@ -20,7 +20,7 @@ LAST = 100
 
 
 class Group(Enum):
-    """The headings of a long ``--help``, in order."""
+    """The order of the flags in ``--help``, and the headings of a long ``--help``."""
 
     COMMON = "common options"
     REVIEW = "review"
@@ -45,13 +45,11 @@ class Flag(NamedTuple):
 
 
 def group_flags(flags: Sequence[Flag]) -> dict[str, list[Action]]:
-    """Return the flags that ``--help`` lists, by heading."""
+    """Return the flags that ``--help`` lists, by heading. A short list has only one heading."""
     visible = [flag for flag in flags if flag.action.help != SUPPRESS]
-    if len(visible) <= _MAX_UNGROUPED:
-        return {"options": [flag.action for flag in visible]}
     sections: dict[str, list[Action]] = {group.value: [] for group in Group}
-    sections[Group.COMMON.value] = [flag.action for flag in visible if flag.group is None]
-    for flag in sorted(visible, key=lambda flag: flag.position):
-        if flag.group is not None:
-            sections[flag.group.value].append(flag.action)
+    for flag in sorted(visible, key=lambda flag: (flag.group is not None, flag.position)):
+        sections[(flag.group or Group.COMMON).value].append(flag.action)
+    if len(visible) <= _MAX_UNGROUPED:
+        return {"options": [action for actions in sections.values() for action in actions]}
     return sections

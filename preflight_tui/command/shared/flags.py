@@ -16,6 +16,7 @@ from preflight_tui.command.shared.flag_options import Group
 
 DEFAULT_CONCURRENCY = 32
 RUN_OUTPUTS = ("text", "json", "junit")
+CONSOLE_FLAGS = ("--no-ui", "--theme", "--ascii")
 _OUTPUTS = {
     "text": "plain text",
     "json": "machine-readable",
@@ -54,14 +55,14 @@ def add_playbook_flags(parser: ArgumentParser, *, nargs: str | None = None) -> N
         metavar="TAGS",
         help="only tasks with any of these tags; repeatable",
         group=Group.COMMON,
-        position=3,
+        position=2,
     )
     add(
         "--skip-tags",
         metavar="TAGS",
         help="skip tasks with any of these tags; repeatable",
         group=Group.COMMON,
-        position=4,
+        position=3,
     )
     add_plugin_flags(parser)
 
@@ -75,8 +76,7 @@ def add_target_flag(parser: ArgumentParser, description: str, *, required: bool 
         required=required,
         metavar="NAMES",
         help=description,
-        group=Group.COMMON,
-        position=1,
+        position=1,  # ahead of the command's own flags
     )
 
 
@@ -102,7 +102,7 @@ def add_variable_flags(parser: ArgumentParser) -> None:
         metavar="K=V",
         help="set a variable (a.b=c for a nested one); repeatable",
         group=Group.COMMON,
-        position=2,
+        position=1,
     )
     add_secret_variable_flag(parser)
 
@@ -251,7 +251,7 @@ def add_run_flags(
         action="store_true",
         help="print every task with its output, and every diff in full",
         group=Group.COMMON,
-        position=5,
+        position=4,
     )
     add(
         "-q",
@@ -259,7 +259,7 @@ def add_run_flags(
         action="store_true",
         help="print only warnings, failures and the summary",
         group=Group.COMMON,
-        position=6,
+        position=5,
     )
     add_warning_flag(parser)
     add(
