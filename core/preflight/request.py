@@ -181,7 +181,9 @@ def read_reviewed(path: Path) -> Request:
             read_limited(path, _MAX_REVIEW_BYTES), type=Request, dec_hook=_decode_path
         )
     except OSError as exc:
-        raise ConfigError(f"--reviewed {path}: {exc.strerror or exc}") from exc
+        raise ConfigError(
+            f"--reviewed {path}: {exc.strerror or exc}; pass the file that check --save has written"
+        ) from exc
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as exc:
         raise ConfigError(
             f"--reviewed {path} is not a review file from check --save: {exc}"

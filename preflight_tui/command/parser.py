@@ -22,6 +22,7 @@ from preflight_tui.command.spelling import SpellingError, ansible_hint, spell_ou
 from preflight_tui.views.text.wording import first_few
 
 _MAX_LISTED = 5  # commands named in an error message
+_YAML_SUFFIXES = (".yml", ".yaml")
 _DEFAULT_HINT = "\nWithout a command it opens the home screen of this folder's project."
 
 
@@ -175,7 +176,9 @@ def _without_command(rest: list[str], args: Namespace, parent: Command, name: st
         parser.error(f"missing command; choose from {', '.join(parent.subcommands)}")
     if rest and not rest[0].startswith("-"):
         hint = did_you_mean(rest[0], parent.subcommands)
-        if parent is ROOT and rest[0].endswith((".yml", ".yaml")):
+        if parent is not ROOT and not hint:
+            hint = f"; choose from {', '.join(parent.subcommands)}"
+        if parent is ROOT and rest[0].endswith(_YAML_SUFFIXES):
             hint = f"; run {name} apply {rest[0]}, or use check for a dry run"
         if parent is ROOT and rest[0] == "ping":
             hint = f"; to test the connection and the login, run {name} doctor"
@@ -257,20 +260,34 @@ def _import_command(command: Command) -> _CommandModule:
 
 
 def _misplaced_argument_error(word: str, argv: list[str], command: str, args: Namespace) -> str:
-    """Explain a second playbook, or a program's argument without ``--``. Else return ""."""
+    """Explain a word that no argument of the command takes, or return an empty string."""
     if command == "exec" and "--" not in argv:
         program_and_arguments = argv[argv.index(args.command[0]) :]
         if word in program_and_arguments:
             return COMMAND_WITHOUT_DASHES
-    if (
-        getattr(args, "playbook", None)
-        and not word.startswith("-")
-        and word.endswith((".yml", ".yaml"))
-    ):
+    if word.startswith("-") or word not in argv:
+        return ""
+    if command == "secret encrypt":  # the word may be the secret, so never show it
+        return "the value is not an argument: leave it out to be asked for it, or use --from-file"
+    playbook = str(getattr(args, "playbook", None) or "")
+    if playbook and word.endswith(_YAML_SUFFIXES):
+        if hasattr(args, "target") and not Path(playbook).suffix:
+            return f"{playbook} is not a playbook: to select a target, write -t {playbook}"
         return (
             f"{command} takes one playbook, but {word} is a second: "
             "run them one at a time, or list both under 'import' in another playbook"
         )
+    unrecognized = f"unrecognized arguments: {word}"
+    match argv[: argv.index(word)]:
+        case [*_, "-e" | "--var", _]:
+            return f"{unrecognized}; write a variable as one word, as in -e 'name=two words'"
+        case [*_, "-t" | "--target", targets]:
+            return f"{unrecognized}; separate targets with commas, as in -t {targets},{word}"
+        case [*_, previous] if previous == playbook and hasattr(args, "target"):
+            if word not in COMMANDS:
+                return f"{unrecognized}; to select a target, write -t {word}"
+        case _:
+            pass
     return ""
 
 

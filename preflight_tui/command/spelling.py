@@ -46,7 +46,7 @@ _ANSIBLE_HINTS = {
     ("--start-at-task",): (
         "'retry' continues a failed run; to run only some tasks, give them tags and use --tags"
     ),
-    ("-b",): "write 'become: true' in the playbook",
+    ("-b", "--become"): "write 'become: true' in the playbook",
     ("-k", "--ask-pass"): (
         "on a terminal, you are asked if an SSH login needs a password; to store one, run "
         "'secret encrypt NAME', and give the host 'password: secret:NAME'"

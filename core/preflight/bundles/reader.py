@@ -44,6 +44,9 @@ class _Version(msgspec.Struct):
     format_version: int = 1
 
 
+_STAGED = "pass a complete copy of the zip file that 'preflight stage' has written"
+
+
 class BundleReader:
     """A context manager for an open bundle. Every :class:`ConfigError` names the file."""
 
@@ -61,9 +64,9 @@ class BundleReader:
         try:
             self._zip = ZipFile(self.path)
         except FileNotFoundError:
-            raise self._error("no such file") from None
+            raise self._error(f"no such file; {_STAGED}") from None
         except (BadZipFile, OSError, ValueError, NotImplementedError) as exc:
-            raise self._error(f"is not a bundle, or is truncated: {exc}") from exc
+            raise self._error(f"is not a bundle, or is truncated: {exc}; {_STAGED}") from exc
         try:
             self._open()
         except BaseException:

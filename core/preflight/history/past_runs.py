@@ -101,8 +101,13 @@ def find_run(name: str, *, priority: Callable[[PastRun], int] = lambda run: 0) -
         runs = [run for run in runs if not is_pass(run.folder)]
         if newest := _newest(sorted(runs, key=priority, reverse=True)):
             return newest
-        raise ConfigError(f"no runs were found for {project}: specify a run id or folder")
+        raise ConfigError(
+            f"no runs were found for {project}: run a playbook first, change to your project's "
+            "folder, or specify a run id or folder"
+        )
     matches = _partial_matches(name, runs) or _partial_matches(name, demos)
+    if not matches and as_path.suffix in (".yml", ".yaml"):
+        raise ConfigError(f"{name} is a playbook, not a run: leave it out, or pass a run's id")
     if not matches:
         raise ConfigError(
             f"run {name!r} was not found in {project}: the command 'runs' lists those that "

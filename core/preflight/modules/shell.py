@@ -258,6 +258,10 @@ _SUDO_CANNOT_ASK = lazy_pattern(
     r"(?i)sudo(-rs)?: (a (password|terminal) is required|no tty present|interactive authentication)"
 )
 _BECOME_HINT = f"instead of sudo, set 'become: true' in the task{Advice.EXEC_AS_ROOT}"
+_ROOT_HINT = f"if it needs root, set 'become: true' in the task{Advice.EXEC_AS_ROOT}"
+_INSTALL_HINT = "install it, or use its full path"
+# A name with a slash is left out, since the file may exist while its interpreter is missing.
+_NOT_ON_PATH = re.compile(r": [^\s/:]+: (command )?not found$")
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?/")
 _PATTERN = re.compile(r"^~/|\*")
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
@@ -601,7 +605,17 @@ def _failure(params: ShellParams, result: ExecResult, ctx: TaskContext) -> Modul
     hint = session_hint(cause, ctx.become) or session_hint(last, ctx.become)
     if _SUDO_CANNOT_ASK.search(f"{cause}\n{last}"):
         hint = _BECOME_HINT
+    if not hint and not is_our_script:
+        hint = _usual_fix(cause, result, ctx)
     return command_error(ended, result, cause, hint)
+
+
+def _usual_fix(cause: str, result: ExecResult, ctx: TaskContext) -> str:
+    """Return the fix for a missing program or missing privileges, or an empty string."""
+    if result.exit_code == 127 and _NOT_ON_PATH.search(cause):
+        return _INSTALL_HINT
+    is_denied = cause.endswith("Permission denied") and result.exit_code not in _CANNOT_RUN
+    return _ROOT_HINT if is_denied and not ctx.become else ""
 
 
 def _lacks_interpreter(cmd: str, result: ExecResult) -> bool:
@@ -635,7 +649,9 @@ def _signal_suffix(result: ExecResult) -> str:
 
 def _cmd_hint(cmd: str) -> str:
     if not any(char in cmd for char in " |&;<>$\n"):
-        return "install it, or use its full path"
+        if cmd.startswith(("./", "../")):
+            return "if it is on the controller, copy it with a 'file' task, and use its full path"
+        return _INSTALL_HINT
     try:
         first, *rest = shlex.split(cmd)  # the rest may contain a password, so never show it
     except ValueError:

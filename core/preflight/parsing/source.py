@@ -12,6 +12,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import gc
+import os
 import re
 from collections.abc import Generator, Iterator, Sequence
 from functools import cached_property
@@ -180,12 +181,7 @@ def read_text(path: Path) -> str:
     try:
         raw = read_limited(path)
     except OSError as exc:
-        extension = next(
-            (suffix for suffix in (".yml", ".yaml") if Path(name + suffix).is_file()), ""
-        )
-        hint = f"did you mean {name}{extension}?" if extension else "check the path"
-        if exc.errno == errno.EFBIG:
-            hint = "split it"
+        hint = _read_error_hint(name, exc)
         raise ConfigError(
             [Problem(f"cannot be read: {exc.strerror or exc}; {hint}", file=name)]
         ) from exc
@@ -194,6 +190,18 @@ def read_text(path: Path) -> str:
     except UnicodeDecodeError as exc:
         line = raw.count(b"\n", 0, exc.start) + 1
         raise ConfigError([Problem(encoding_message(exc), file=name, line=line)]) from exc
+
+
+def _read_error_hint(name: str, exc: OSError) -> str:
+    from preflight.parsing.missing_file import in_nearby_folder, with_similar_name  # rarely needed
+
+    if exc.errno == errno.EFBIG:
+        return "split it"
+    if not os.path.isfile(name):
+        meant = in_nearby_folder(name, Path()) or with_similar_name(name, Path())
+        if meant:
+            return f"did you mean {meant}?"
+    return "check the path" if os.path.isabs(name) else "check the path and the current folder"
 
 
 @pause_collector()

@@ -24,6 +24,7 @@ TOO_DEEP = f"nested too deeply; the limit is {MAX_DEPTH} levels"
 
 _BARE_TEMPLATE = re.compile(r":\s+\{\{|^\s*-\s+\{\{")
 _COMMENT = lazy_pattern(r":\s+#[^\s#]")
+_ALIGN_ITEM = "indent this line like the other list items"
 # (fragment of libyaml's message, pattern for the line, hint). The first match wins.
 _HINTS: tuple[tuple[str, str, str], ...] = (
     ("cannot start any token", r"^\s*\t", "tabs cannot be used for indentation: use spaces"),
@@ -37,7 +38,8 @@ _HINTS: tuple[tuple[str, str, str], ...] = (
     ("unknown escape", r"", BACKSLASH_HINT),
     ("expected hexdecimal", r"", BACKSLASH_HINT),
     ("did not find expected key", r"", "check the indentation and the quotes here"),
-    ("expected '-' indicator", r"", "indent this line like the other list items"),
+    ("expected '-' indicator", r"^\s*\w+:", "indent this line like the other keys of its item"),
+    ("expected '-' indicator", r"", _ALIGN_ITEM),
 )
 _MERGE = lazy_pattern(r"^<{7} .*\n(?s:.*?)^>{7} ", re.MULTILINE)
 _FIRST_KEY = lazy_pattern(r"\s*(- +)?[^\s:]+\s*")
@@ -45,6 +47,10 @@ _FIRST_KEY = lazy_pattern(r"\s*(- +)?[^\s:]+\s*")
 _MALFORMED_KEYS = (
     (re.compile(r"\s*-[A-Za-z_]\w*:(\s|$)"), "add a space after the -"),
     (re.compile(r"\s*(- +)?[A-Za-z_]\w*:[^\s:/\\]"), "add a space after the colon"),
+    (
+        re.compile(r"\s*(- +)?[A-Za-z_]\w+:/(?!/)"),
+        "add a space after the colon",
+    ),  # not C:/ or a URL
     (re.compile(r"\s*(- +)?[A-Za-z_]\w*\s*=\s"), "use a colon instead of ="),
 )
 
@@ -84,6 +90,8 @@ def syntax_problem(file: str, text: str, exc: yaml.MarkedYAMLError) -> Problem:
         message = f"a comma or quotes are missing here, or {unclosed}"
     elif "expected key" in message and line[: mark.column].rstrip()[-1:] in ("'", '"'):
         message = "text follows the closing quote: wrap the whole value in the other kind of quotes"
+    elif "expected key" in message and line.startswith("- ", mark.column):
+        message = _ALIGN_ITEM
     elif "expected '-' indicator" in message and start and start.column == mark.column:
         # The line is aligned with the dashes of the list, but has no dash.
         message = "add '- ' if this line starts a new list item, or else correct its indentation"

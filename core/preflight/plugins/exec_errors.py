@@ -24,6 +24,7 @@ _MAGICS = (
     b"\xca\xfe\xba\xbe",
     b"MZ",
 )
+_FIX_SHEBANG = ": install it, or correct the #! line"
 _UNIX_LINE_ENDS = "its first line ends in a carriage return: save it with Unix line endings"
 
 
@@ -71,13 +72,16 @@ def describe_start_error(exc: OSError, path: Path) -> str:
         interpreter = _interpreter(path)
         if interpreter is None:
             return f"{path} no longer exists; check with: plugin list"
-        return f"{path} needs {interpreter}, which is not installed"
+        fix = _FIX_SHEBANG if _shebang(path) else ": build the plugin for this one"
+        return f"{path} needs {interpreter}, which is not installed{fix}"
     if isinstance(exc, PermissionError):
         return f"{path} is not executable: chmod +x it, or check the mount options"
     if exc.errno == errno.ENOEXEC and _read_head(path).startswith(codecs.BOM_UTF8 + b"#!"):
         return (
             f"{path} can't be started: save it without a byte order mark, which hides its #! line"
         )
+    if exc.errno == errno.ENOEXEC and not _is_program(path):
+        return f"{path} has no #! line: begin the file with one, such as #!/usr/bin/env python3"
     if exc.errno == errno.ENOEXEC:
         return f"{path} can't run on the controller: built for another platform, or no #! line"
     if is_busy(exc):
@@ -138,4 +142,6 @@ def env_failure_reason(path: Path) -> str:
         return ""
     if shebang.endswith(b"\r\n"):
         return _UNIX_LINE_ENDS
-    return "" if shutil.which(name) else f"its #! line requires {name}, which is not on PATH"
+    if shutil.which(name):
+        return ""
+    return f"its #! line requires {name}, which is not on PATH{_FIX_SHEBANG}"

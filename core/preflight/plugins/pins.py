@@ -219,7 +219,7 @@ class Executable:
             )
 
     def _fix(self, path: Path, expected: str) -> str:
-        relock = f"plugin lock {self._plugin.name}"
+        relock = f"preflight plugin lock {self._plugin.name}"
         if not _differs_by_line_ends(path, expected):
             return f"review the change, then run: {relock}"
         return (

@@ -242,7 +242,8 @@ class Vault:
         path = self.path(name)
         if "matching keys" in error:
             remedy = (
-                "ask someone with access to add you as a recipient and run preflight secret rekey"
+                "ask someone with access to add you as a recipient and run preflight secret rekey; "
+                "preflight secret identity recipient prints the public key that they need"
             )
             raise secret_error(f"the secret {name!r}: your key cannot decrypt {path}; {remedy}")
         raise secret_error(f"the secret {name!r}: {path} is damaged, or is not an age file")

@@ -533,7 +533,7 @@ def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Pat
     if os.path.isdir(path) or "*" in source:
         hint = "list each file with for_each, or copy a folder with 'sync'"
         return f"{source!r} is not a single file: {hint}"
-    hint = case_hint(path) or in_actions or _subfolder_hint(source, path) or _clone_hint(path)
+    hint = case_hint(path) or in_actions or _missing_file_hint(source, path)
     return f"{source!r} was not found on the controller; looked for {path}{hint}"
 
 
@@ -543,13 +543,17 @@ def _clone_hint(path: Path) -> str:
     return hint if would_ignore(path) else ""
 
 
-def _subfolder_hint(source: str, path: Path) -> str:
-    """Suggest the folder in which Ansible would find ``source``."""
-    base = str(path).removesuffix(os.path.normpath(source))
-    for folder in ("files", "templates"):
-        if os.path.isfile(os.path.join(base, folder, source)):
-            return f"; did you mean {folder}/{source}?"
-    return ""
+def _missing_file_hint(source: str, path: Path) -> str:
+    """Suggest what to do about ``source``, which was looked for at ``path``."""
+    from preflight.parsing.missing_file import in_nearby_folder, with_similar_name  # rarely needed
+
+    start = Path(str(path).removesuffix(os.path.normpath(source)))
+    if meant := in_nearby_folder(source, start):
+        return f"; did you mean {meant}?"
+    if hint := _clone_hint(path):
+        return hint
+    meant = with_similar_name(source, start)
+    return f"; did you mean {meant}?" if meant else ""
 
 
 def _enabled_reader(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec | None:

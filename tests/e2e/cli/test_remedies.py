@@ -39,7 +39,7 @@ def test_become_is_advised_only_for_the_targets_files(tmp_path):
     events = map(json.loads, done.stdout.splitlines())
     errors = [event["error"] for event in events if event.get("status") == "ignored"]
     assert ["on this computer" in error for error in errors] == [True, True, True, False], errors
-    assert ["'become'" in error for error in errors] == [False, False, False, True], errors
+    assert ["'become" in error for error in errors] == [False, False, False, True], errors
 
 
 @pytest.mark.skipif(not shutil.which("apt-get"), reason="needs apt")

@@ -89,6 +89,7 @@ async def test_password_authentication(servers: Servers) -> None:
     message = await connect_error(ssh_target(server, "plain", private_key="", password="wrong"))
     assert message == (
         f"authentication as plain refused by 127.0.0.1:{server.port}; offered: the password"
+        "; check username and password"
     )
 
 
@@ -114,7 +115,8 @@ async def test_two_authentication_methods(servers: Servers, methods: str) -> Non
 async def test_refused_key_is_reported(servers: Servers, folder: Path) -> None:
     new_key(folder / "id")
     message = await connect_error(ssh_target(servers.get(), private_key=str(folder / "id")))
-    assert "offered: 1 key; to store a password, run " in message
+    assert "offered: 1 key; check username, and add your public key to " in message
+    assert "authorized_keys; to store a password, run " in message
 
 
 @pytest.fixture

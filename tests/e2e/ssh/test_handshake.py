@@ -49,7 +49,9 @@ async def test_refused_port_is_reported(folder: Path) -> None:
         closed.bind(("127.0.0.1", 0))
         port = closed.getsockname()[1]
         message = await connect_error(unreachable_target(folder, port))
-    assert message == f"connection refused by 127.0.0.1:{port}"
+    assert message == (
+        f"connection refused by 127.0.0.1:{port}: check the port, and that sshd is running"
+    )
 
 
 async def test_unanswered_syn_times_out(folder: Path) -> None:

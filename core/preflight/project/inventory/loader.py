@@ -216,10 +216,13 @@ def _misplaced_key_hint(violation: Violation) -> Violation:
 
 def no_inventory_message(project: Project) -> str:
     """Return a message saying that the project has no inventory, and how to add one."""
-    exists = (project.folder / CONFIG_NAME).exists()
-    cause = f"{CONFIG_NAME} has no inventory" if exists else f"{CONFIG_NAME} was not found"
+    path = project.folder / CONFIG_NAME
+    if path.exists():
+        cause, fix = "has no inventory", "add others"
+    else:
+        cause, fix = "was not found", "change to your project's folder, or add others"
     return (
-        f"{cause}, so the target is this machine; add others to {project.folder / CONFIG_NAME}: "
+        f"{CONFIG_NAME} {cause}, so the target is this machine; {fix} to {path}: "
         "inventory: {hosts: [{name: lobby, address: 10.0.4.3}]}"
     )
 
@@ -359,10 +362,13 @@ def _no_match_message(project: Project, name: str) -> str:
         )
     if ":" in name.removeprefix(HOST_PREFIX) or name.startswith("~"):
         return f"unknown target or group {name!r}: combine names as in 'lobby*,!lobby-2'"
+    listing = ": preflight inventory list shows their names"
     if is_pattern(name):
-        return f"no target or group matches {name!r}: preflight inventory list shows their names"
+        return f"no target or group matches {name!r}{listing}"
+    if owner := next((host.name for host in project.hosts if name and host.address == name), ""):
+        return f"unknown target or group {name!r}: that is an address; did you mean {owner!r}?"
     known = [*project.groups, *(host.name for host in project.hosts)]
-    return f"unknown target or group {name!r}{did_you_mean(name, known)}"
+    return f"unknown target or group {name!r}{did_you_mean(name, known) or listing}"
 
 
 def merge_vars(

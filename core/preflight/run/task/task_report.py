@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from preflight.advice import for_inputs
+from preflight.advice import Advice, for_inputs
 from preflight.errors import (
     ErrorParts,
     PreflightError,
@@ -48,6 +48,7 @@ from preflight.templating.template import render
 _READ_ONLY_ADVICE = (
     "check ignores changed_when: if this only reads, write 'read_only: true' instead"
 )
+_BECOME_ADVICE = f"to run as root, set 'become: true' in the task{Advice.EXEC_AS_ROOT}"
 _LOCKED_ADVICE = (
     "on this computer, check that no program has the file open, and that your account has access"
 )
@@ -195,7 +196,7 @@ class TaskReport:
             return for_inputs(exc.message, spec.builtin_inputs)
         if self._is_denied_to_controller(exc):
             return f"{exc.message}; {_LOCKED_ADVICE}"
-        return f"{exc.message}; the task has no 'become'" if spec.become is None else exc.message
+        return f"{exc.message}; {_BECOME_ADVICE}" if spec.become is None else exc.message
 
     def _is_denied_to_controller(self, exc: BaseException) -> bool:
         """Return whether this process was refused a file, other than in acting as a local target.

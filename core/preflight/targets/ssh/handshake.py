@@ -54,6 +54,7 @@ KEEPALIVE_S = 10.0
 
 _DROPPED_TRIES = 4  # a busy sshd drops connections at random (MaxStartups)
 _DROPPED_WAIT_S = (0.2, 2.0)
+_AUTHORIZE_KEY = "; check username, and add your public key to that account's authorized_keys"
 _GREETING_S = 2.0
 _BUSY_GREETINGS = ("Not allowed at this time", "Exceeded MaxStartups")  # from OpenSSH's sshd.c
 
@@ -350,7 +351,8 @@ class Client(asyncssh.SSHClient):
                     )
                 return error
             case asyncssh.PermissionDenied():
-                return self._refusal(_denied_message(login) + self._key_advice())
+                advice = self._key_advice() or self._login_advice()
+                return self._refusal(_denied_message(login) + advice)
             case asyncssh.DisconnectError() if "authentication failures" in exc.reason:
                 error = self._refusal(f"{_denied_message(login)}: too many attempts")
                 if login.typed_password:  # a retry would send it again
@@ -397,7 +399,13 @@ class Client(asyncssh.SSHClient):
             return "".join(f"; {problem}" for problem in problems)
         if self._takes_password or login.credentials.password or login.typed_password:
             return ""
-        return "; check username, and add your public key to that account's authorized_keys"
+        return _AUTHORIZE_KEY
+
+    def _login_advice(self) -> str:
+        """Return a message suffix for a login that has, or could have, a password."""
+        login = self._login
+        has_password = login.credentials.password or login.typed_password
+        return "; check username and password" if has_password else _AUTHORIZE_KEY
 
     def _refusal(self, message: str) -> TargetUnreachable:
         login = self._login

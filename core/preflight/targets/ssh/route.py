@@ -63,7 +63,8 @@ class AuthConfig(msgspec.Struct, frozen=True, kw_only=True):
         try:
             status = path.stat()
         except OSError as exc:
-            raise TargetUnreachable(f"private key {path}: {exc.strerror or exc}") from exc
+            fix = "correct private_key, or remove it to use your default keys"
+            raise TargetUnreachable(f"private key {path}: {exc.strerror or exc}; {fix}") from exc
         if stat.S_ISDIR(status.st_mode):
             raise TargetUnreachable(f"private key {path} is a directory: specify the key file")
         mode = stat.S_IMODE(status.st_mode)

@@ -78,7 +78,8 @@ async def open_tcp(
     except socket.gaierror as exc:
         raise TargetOfflineError(f"the name {address} can't be resolved: {exc.strerror}") from exc
     except ConnectionRefusedError as exc:
-        raise TargetOfflineError(f"connection refused by {peer}") from exc
+        message = f"connection refused by {peer}: check the port, and that sshd is running"
+        raise TargetOfflineError(message) from exc
     except OSError as exc:
         is_own = exc.errno in NO_NETWORK
         # Errors that differ between addresses have no number. On Windows, asyncio gives EINVAL.

@@ -15,6 +15,7 @@ from preflight.engine.warning_scope import refusal_of_run
 from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.actions.remote import locate
+from preflight.project.root import CONFIG_NAME
 from preflight.request import Request, read_reviewed
 from preflight.warnings import NamedWarning, Warn
 from preflight_tui.command.shared.credentials.prompts import make_prompter
@@ -76,8 +77,8 @@ def prepare_request(
     if prepared is not None:
         problems += validate(prepared)
     if problems or prepared is None:
-        if _is_review(path := request.playbook):
-            raise ConfigError(f"{path} is a review, not a playbook: use apply --reviewed {path}")
+        if message := _other_kind_of_file(request.playbook):
+            raise ConfigError(message)
         if prepared is None:
             raise ConfigError(sort_problems(problems))
         hide_broken_passwords(prepared, problems)
@@ -101,6 +102,20 @@ def _with_flag_warnings(prepared: Prepared, args: Namespace, *, is_binding: bool
         is_advisory=not (is_binding or prepared.saves_review),
     )
     return structs.replace(prepared, retry_warnings=[*prepared.retry_warnings, warning])
+
+
+def _other_kind_of_file(path: Path) -> str:
+    """Explain a file of ours that was passed as the playbook, or return an empty string."""
+    if _is_review(path):
+        return f"{path} is a review, not a playbook: use apply --reviewed {path}"
+    if path.suffix == ".zip" and os.path.isfile(path):
+        return f"{path} is not a playbook: for a bundle, use apply --bundle {path}"
+    if path.name == CONFIG_NAME and os.path.isfile(path):
+        return (
+            f"{path} configures the project, and is not a playbook: "
+            "keep your tasks in another file, such as site.yml, and pass that file"
+        )
+    return ""
 
 
 def _is_review(path: Path) -> bool:

@@ -70,7 +70,9 @@ def test_permission_error_suggests_become() -> None:
     harness = RunnerHarness([task("a", **denied)])
     assert run(harness) == 1
     (ended,) = harness.recorder.of(TaskFinished)
-    assert ended.error == f"{denied['fail']}; the task has no 'become'"
+    assert ended.error == (
+        f"{denied['fail']}; to run as root, set 'become: true' in the task, or use exec --become"
+    )
 
 
 @pytest.mark.tier("quick")
