@@ -18,7 +18,8 @@ give each archive its own folder, or set `creates` to skip the comparison.
 
 ## Differences from tar and unzip
 
-Nothing is ever written outside `dest`. The whole archive is refused if a path in it is absolute,
+Nothing is ever written outside `dest`. The whole archive is refused if it is [too
+large](../../internals/special-cases.md#size-limits-for-archives), or if a path in it is absolute,
 contains `..`, or leads through a link. If the archive has device files, or links that may point
 outside `dest`, you must list them in `exclude`. For a Windows target, you must list all symbolic
 links in `exclude`.
@@ -52,12 +53,6 @@ On a slow connection, prefer `src`. With `remote_src`, the controller must first
 archive from the target to see what it contains. The controller downloads each version of the
 archive once, even in a dry run. The target then unpacks its own copy. If the target cannot unpack
 the format, as with a tar file on Windows, the controller unpacks the archive and uploads the files.
-
-## Size limits for archives
-
-An archive may contain up to 100,000 entries and 1 TB of data, in folders that are nested up to 200
-levels deep. A single name may have up to 4,096 characters, and all names together up to 20 million.
-A tar header may be up to 1 MiB long.
 """
 
 from __future__ import annotations

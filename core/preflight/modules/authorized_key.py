@@ -36,9 +36,9 @@ folder and the file, with the modes `0700` and `0600`. The task fails if the fol
 symbolic link, because the account could point that link at someone else's file. Even if the account
 creates such a link while the task runs, the task does not follow it.
 
-If you set `path`, the task does follow symbolic links. A task that runs as root should therefore
-use `path` only in folders whose owner you trust. If the key file is a bind mount, you must name it
-in `path`.
+With `path`, the task [follows symbolic
+links](../../internals/special-cases.md#links-in-the-path-of-an-ssh-key-file), so use only folders
+whose owner you trust.
 
 ## Where SSH keys are stored on Windows
 

@@ -62,14 +62,8 @@ headers and credentials are never sent there.
 
 Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 
-If the server compresses the file with gzip, the task decompresses it, once for each `gzip` in
-`Content-Encoding` and at most five times. The disk then needs room for both the compressed and the
-decompressed file, and a POSIX target needs the program `gzip`. Other compression formats are
-refused. The task may request such a file twice, so a link that works only once can fail.
-
-The file stays compressed if the compressed file matches `checksum`. Without a checksum, the file
-stays compressed if `url` or `dest` has an extension such as `.gz`, or if `headers` contains
-`Accept-Encoding`.
+If the server compresses the file with gzip, the task [usually decompresses
+it](../../internals/special-cases.md#compressed-downloads).
 
 ## Wait for a busy server
 

@@ -30,10 +30,6 @@ secrets.
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
 [makes its copy executable](sync.md#permissions-of-synced-files) too, unless the task has a `mode`.
 
-Changing a file's `owner` or `group` clears its setuid and setgid bits, as `chown` does. To keep
-these bits, include them in `mode`. A file that already has that owner and group keeps these bits,
-and also keeps its capabilities from `setcap` unless its content changes.
-
 A new file [in an account's home folder](directory.md#who-owns-new-folders-and-their-parents)
 belongs to that account.
 
@@ -54,12 +50,8 @@ other permissions. For a new file, the task applies the relative mode to 0644, o
 source is executable. For a new directory, it applies the mode to the one that `mkdir` gives under
 the target's umask, usually 0755.
 
-A mode without `u`, `g`, `o` or `a` applies to everybody, except that `w` applies only to the owner.
-Unlike `chmod`, preflight follows this rule whatever the target's umask is.
-
-As in Ansible, `g=rx` clears a directory's setgid bit, so write `g=rxs` if you want that bit.
-Copying permissions, as in `g=u`, is not supported. A mode that is not idempotent is not supported
-either: for example, `a+X,u+x` would change the file again in a second run.
+A few modes [differ from
+`chmod`](../../internals/special-cases.md#owners-and-symbolic-modes-of-file).
 
 ## Validate new content before replacing a file
 

@@ -30,12 +30,8 @@ Sometimes the new line does not match the pattern, as with `like: port=*` and `l
 that case the task replaces all `port=` lines at once, except those that are commented out. If it
 replaced only one line, each later run would find another line to replace.
 
-If you set `after` or `before` in a file that the next section does not list, the task first looks
-for the old line near that position. With `before`, that means anywhere above the position. With
-`after: interface eth0`, it means from that line down to the next line that begins with the same
-word, `interface`, or to the end of the block indented below it. If the only match is under
-another such heading, as in `interface wlan0`, the task fails. If the match is elsewhere in the
-file, the task changes that line and warns you. With `after`, the same applies to a removal.
+With `after` or `before`, the task [first looks for the old line near that
+position](../../internals/special-cases.md#where-file_line-looks-for-the-old-line-near-an-anchor).
 
 ## Edit one section of an INI file or sshd_config
 

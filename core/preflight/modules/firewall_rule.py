@@ -33,10 +33,6 @@ goes unnoticed.
 Each rule becomes a policy for all zones, named `pf-` plus a hash. Policies need firewalld 0.9 or
 later. A rule cannot have both `ports` and `remote_ports`.
 
-The task changes both the permanent and the runtime configuration, and keeps other runtime rules,
-such as those of fail2ban. A new rule, or a new `action` or `direction`, needs a reload, after which
-the task restores the runtime rules. A restored rule loses its `--timeout`.
-
 ## Firewall rules on Windows
 
 If the rule exists, the task enables it and sets its `action`. If you leave out any other param, the
@@ -44,8 +40,8 @@ rule keeps its current value for that setting. The defaults in the table of para
 only to new rules. To clear `program`, remove the rule and create it again. If you change the
 protocol of an ICMP rule, the rule is briefly disabled, and loses its ICMP types.
 
-If several rules have the same name, the task edits the rules that match the task's `direction`,
-`protocol` and `program`. If no rule matches, the task edits all rules of that name.
+Several rules can have [the same
+name](../../internals/special-cases.md#firewall_rule-with-several-rules-of-one-name-on-windows).
 `ensure: absent` always removes all rules of that name.
 """
 

@@ -19,9 +19,9 @@ restart the target yourself.
 
 ## Detect whether Linux needs a reboot
 
-With `if_needed`, the task looks for Debian's file `reboot-required`, and asks `needs-restarting` or
-dnf. On a Debian system that does not create that file, the task may look for a newer kernel in
-`/boot` instead.
+With `if_needed`, the task [looks for signs of a pending
+reboot](../../internals/special-cases.md#how-reboot-detects-whether-linux-needs-a-restart), such as
+Debian's file `reboot-required`.
 
 If the system has no way to tell whether it needs a restart, the task is skipped, and says why. If
 `needs-restarting` or dnf reports an error, the task fails.

@@ -30,8 +30,7 @@ good.
 With `motion`, the image must change three times, so that the task also detects a player that
 freezes just after starting. The first change must come within `frames` captures, and each later
 change within three times as many. For slides that last 20 seconds, use `frames: 5` and
-`interval: 6s`, which span 24 seconds. If the task's `timeout` runs out after only one or two
-changes, the task passes with a warning, because a freeze cannot be ruled out.
+`interval: 6s`, which span 24 seconds.
 
 ## Compare the screen with a reference image
 
@@ -60,9 +59,7 @@ The task does not notice:
 
 The target needs the same [tools and
 permissions](../../guides/fleet.md#what-a-machine-needs-for-screenshots) as for screenshots. If a
-capture fails, the task fails too, and the target's health is reported as unknown. The display must
-answer within 30 seconds, or within the task's `timeout` if you set one. If the display does not
-answer in time, the task fails without using its `retries`.
+capture fails, the task fails too, and the target's health is reported as unknown.
 
 Outside a kiosk's `screen_hours`, the task can
 [wake the screen](../../guides/opening-hours.md#apply-changes-or-take-screenshots-at-night).

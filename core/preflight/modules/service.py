@@ -20,9 +20,8 @@ shows the unit's journal. The task also fails if systemd skips the unit because 
 is not met. A unit in systemd's state `failed` counts as stopped.
 
 `disabled` *masks* the unit, so that nothing can start it. To undo that, apply another
-`startup_type`. A unit of your own in `/etc/systemd/system` cannot be masked, because the mask would
-replace its file. For such a unit, the task runs `systemctl disable` instead. That includes an
-instance such as `player@1`, if its template `player@.service` is in that folder.
+`startup_type`. A unit of your own in `/etc/systemd/system` is [only
+disabled](../../internals/special-cases.md#disabled-systemd-units).
 
 - `restarted` runs a `oneshot` unit until it exits, and fails if the unit fails.
 - With `user`, the task still needs root privileges. The account must be logged in, or
@@ -37,10 +36,8 @@ changes to `backup.service`. Likewise, a task for a socket or path unit notices 
 service that the unit starts.
 
 - A service keeps running its old process until a task with `state: restarted` restarts it.
-- A timer uses its new schedule and command. If the new time has already passed today, the job waits
-  until its next scheduled time. Do not run `systemctl daemon-reload` yourself before the task,
-  because a job whose new time has passed may then start at once.
-- A socket unit is restarted, along with its running service.
+- A [timer or socket](../../internals/special-cases.md#edited-timers-and-sockets)
+  uses its new settings at once.
 
 ## Manage Windows services
 

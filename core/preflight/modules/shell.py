@@ -12,7 +12,8 @@
 
 The command runs on every apply. To make the task idempotent, so that it skips the command when the
 work is already done, set `creates` or `unless`. Any exit code other than 0 fails the task. The
-command's standard input is empty.
+command's standard input is empty. Otherwise it runs [much as it would under
+`ssh`](../../internals/special-cases.md#compare-a-task-with-ssh-and-sudo).
 
 ## Write a shell script in a task
 
@@ -52,48 +53,12 @@ A shell such as Bash or Zsh gets the option `-e`, so that it stops at the first 
 If the program is not installed, the task fails. `#!/usr/bin/env -S` works on every machine, and
 expands `${NAME}`.
 
-The script is stored in a private temporary file, so it can start itself again with `exec "$0"`.
-That second pass gets only the options of the `#!` line. If the temporary folder is full or mounted
-`noexec`, preflight tries the account's runtime folder, `/dev/shm`, `/var/tmp` and the home folder.
-If all are `noexec`, the script still runs, but cannot execute `$0`. A script for `sh`, with or
-without a `#!` line, gets a file only if it mentions `$0`. If all those folders are full, such a
-script runs without the file. Over SSH, any script of about 90 KB or more needs space in the
-temporary folder.
-
-The file's folder is deleted when the script ends, with a warning if the script has left a file next
-to `$0`. If the script mentions its own path, as in `nohup "$0" worker >log 2>&1 &` or with
-`__file__`, Linux keeps the folder while the script's background processes run, for up to a day.
+The script is stored in [a private temporary
+file](../../internals/special-cases.md#the-file-of-a-script-with-a--line), so it can start itself
+again with `exec "$0"`.
 
 The filter `quote` is only for shells. Pass values to other languages in `args`, and pass secrets
 in `env`. To let a Python script import modules from `working_dir`, set `env: {PYTHONPATH: .}`.
-
-## Compare a task with ssh and sudo
-
-A command starts with the signal settings, environment, locale, umask, limits, open files and folder
-that it has under `ssh HOST COMMAND`, or with `become` under `ssh HOST sudo -u USER COMMAND`. On a
-local target, it gets the project's folder, and the rest from the shell that started preflight. The
-same holds for `preflight exec`, which runs `sh -c COMMAND`, and for a plugin's `run_command`.
-
-A task's `env` applies only to its command. `cmd` and the program of `#!/usr/bin/env` are looked up
-in the task's `PATH`.
-
-These things differ:
-
-- Scripts run in `sh`, and not in the login shell, so that a task means the same on every machine.
-  The shell's own variables, such as `SHLVL`, can therefore differ.
-- There is no terminal and no input, because nobody could answer a prompt.
-- `PREFLIGHT_OP` and `PREFLIGHT_LEADER` are set, so that a cancel finds the command's processes. A
-  script that mentions its own path also gets `PREFLIGHT_SCRIPT`, which marks the users of its file.
-- The task does not wait for every [background process](#keep-a-background-process-running) that
-  holds its output, as `ssh` does, because a daemon would block the run forever.
-- With `become`, an account other than root gets its session's variables, such as `DISPLAY` and
-  `XDG_RUNTIME_DIR`, because desktop programs and `systemctl --user` need them.
-- If that account cannot enter the start folder, programs such as `find` would fail. Without
-  `working_dir`, the command then starts in an empty, read-only folder, `/tmp/preflight-empty-USER`.
-- The tasks of a run share their login and their sudo, which saves time. A change to `~/.bashrc`
-  may therefore apply only in the next run, and `SUDO_COMMAND` names a shell.
-- If preflight starts in the C locale without `LC_ALL`, Python sets `LC_CTYPE` to a UTF-8 locale,
-  which local commands inherit.
 
 ## Find out why a command failed
 
@@ -120,9 +85,7 @@ The machine marks the path as unfinished in a
 or a CI job repeats the command too, even if the task was renamed or moved. If you repair the file
 by hand, the command still runs once more.
 
-The checkout in which the command failed also remembers the failure. That checkout repeats the
-command once, even if a colleague's run has completed the path in the meantime. If a command must
-not run again after it has succeeded, use `unless` instead of `creates`.
+If a command must not run again after it has succeeded, use `unless` instead of `creates`.
 
 A command that restarts the machine can look interrupted, and would then run again. Use the
 param `unless` for such a command, instead of `creates`.
@@ -139,20 +102,13 @@ To keep a process running after the command exits, redirect both of its output s
 ```
 
 A background process that still holds the task's output is killed, even with `nohup`, and the task
-fails. A leftover `sleep` or `tail` fails nothing, and neither does a shell that only waits for
-those or for a process that keeps running. On other systems than Linux, only a daemon that detaches
-itself, as with `setsid`, keeps running.
-
-On Linux, a process that reads from a pipe whose writers have exited, as in `tee >(gzip >log.gz)`,
-first gets 10 seconds to finish. For longer work, start it with `&` and end the script with `wait`.
+fails. On other systems than Linux, only a daemon that detaches itself, as with `setsid`, keeps
+running.
 
 A cancel or a timeout sends SIGTERM to all of the command's processes, and SIGKILL one second later.
 A clean-up in a `trap` must finish within that second.
 
-If a daemon detaches itself but keeps the task's output, a local target discards its later messages.
-Over SSH, that output closes with the connection, and a later message can then end the daemon.
-
-Nothing restarts such a process after a crash or a reboot. For that, make the program a
+Nothing restarts a background process after a crash or a reboot. For that, make the program a
 [service](service.md), or an [app](../apps.md) if it has a window.
 
 ## Run scripts and programs on Windows

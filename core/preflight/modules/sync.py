@@ -24,9 +24,6 @@ its mode in these three cases:
 - The task has a `mode`.
 - Another task of the playbook changes that file, and might therefore set its mode.
 - The source's disk shows every file as executable, as a FAT-formatted USB drive does.
-
-If other accounts cannot read a file, the diff hides its checksum, because a checksum can give away
-a short secret.
 """
 
 from __future__ import annotations

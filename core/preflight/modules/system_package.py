@@ -40,16 +40,6 @@ Before installing, the task runs `apt-get update` if a package source has change
 cannot be found. `latest` and `upgrade` need a current index, so with these the task always updates
 the package index, and fails if the update fails.
 
-## Remove unused packages and leftover configuration
-
-`autoremove` keeps the packages that this task lists. It also keeps the packages that other tasks of
-the playbook install, unless the package manager cannot make this task's change without removing
-them. With dnf, the packages that an upgrade leaves unused are removed only in the next run.
-
-With apt, `purge` also deletes the leftover configuration of an `absent` package that is already
-uninstalled. With dnf, `purge` has no effect: dnf always deletes unmodified configuration files, and
-keeps edited configuration files.
-
 ## Recover from an interrupted package installation
 
 If a cancelled run or a power cut has interrupted dpkg, the next `system_package` task first

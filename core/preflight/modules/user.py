@@ -15,17 +15,6 @@ password hash, is empty, or is just `!` or `*`. To set a hash, or to lock the pa
 
 Neither param ever appears in a script or on a command line of the target.
 
-## Home folders, passwords and groups on Linux
-
-If an account exists but its home folder under `/home` is missing, the task creates the folder. It
-does not do so for a system account, which has `system: true` or a user ID below 1000.
-
-The task compares `password` with the account's current password, and the target may need `perl` for
-that.
-
-When you change the primary `group`, the files in the home folder that belonged to the old group get
-the new group. Files elsewhere keep their group.
-
 ## Remove or change an account that is in use
 
 <!-- help: account in use -->

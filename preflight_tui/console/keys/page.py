@@ -22,10 +22,6 @@ remember only three keys:
 - `:` opens the command palette, which finds any command, machine or playbook by name.
 - Esc goes back one step, as far as the home screen, and never quits the console.
 
-`m` opens a machine's menu in the list of machines, on the thumbnail wall and in a run's grid. In
-the menu, `l` reads a log, `!` runs a command, and `S` opens a shell. In the list of machines, these
-keys also work without the menu. In a run, `l` moves right and `S` halts a rollout.
-
 Before a key changes a machine or stops a run, the console asks for confirmation. Press `y` to
 confirm. You can also click the tabs and the key hints with the mouse.
 

@@ -12,13 +12,6 @@ login, and services see it after a reboot.
 
 `add` and `remove` change single entries and keep the rest. When the task compares entries, it
 ignores case, quotes and a trailing backslash, and it does not expand variables.
-
-You can also extend a list by referring to the variable in its own `value`. For `Path`,
-`value: '%Path%;C:\Exhibit'` has the same effect as `add: 'C:\Exhibit'`. Write `%Path%` only once,
-separated from the other entries by semicolons.
-
-With `scope: user`, only `Path` may refer to itself in `value`. To extend any other variable of a
-user, use `add`.
 """
 
 from __future__ import annotations

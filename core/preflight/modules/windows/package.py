@@ -34,9 +34,6 @@ what happens:
 | `true` | the installer runs | the installer runs | the task fails |
 | `false` | nothing happens | nothing happens | nothing happens |
 
-If a task lists several installers for one `product_id`, only the one with `update: true` is
-compared. If several tasks do so, set `update: false` in all but one of them.
-
 If `source` is an MSI on the target, do not put the version in its file name: Windows updates a
 product only from a file with the name that it was installed from.
 

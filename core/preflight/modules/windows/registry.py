@@ -25,11 +25,6 @@ Windows denies some changes even to an administrator, and the task then fails. I
 a value, set `if_denied: warn`. The task then sets the other values, and gives the warning
 [`setting_denied`](../warnings.md#setting_denied).
 
-A dry run cannot find out whether Windows would deny a change. An apply therefore records each
-denial on the target, in the key `SOFTWARE\Preflight\Denied`. From then on, `check` gives the
-warning too, instead of showing a change. Later applies try to set the value again, unless the apply
-follows a review, or is a rollout that finds nothing else to change.
-
 ## Edit the registry of an account that is logged out
 
 If the account in `user` is logged out, the task loads that account's registry file (its hive) and
@@ -38,11 +33,6 @@ gives the user a temporary profile.
 
 If a run is killed, the file may stay loaded. To unload the file, run the playbook again or restart
 the target.
-
-An account that has never logged in may have no profile. The task creates the profile if your values
-differ from those of Windows' default profile.
-
-Keys under `HKCU:\Software\Classes` may be unavailable until the account has logged in once.
 """
 
 from __future__ import annotations

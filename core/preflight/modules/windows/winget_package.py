@@ -8,10 +8,6 @@
 
 ## Install a specific version with winget
 
-Versions are compared part by part, so `26.01` equals `26.1.0.0`. If several versions of a package
-are installed, it is enough that one of them matches. If winget reports the installed version only
-as `> 3.0`, the task accepts it for `version: "3.0"` and for any later `version`.
-
 winget refuses to downgrade a package. To get an older version, remove the package in one task, and
 install the older version in the next task.
 
@@ -23,15 +19,8 @@ winget must be set up once for each account, and that cannot be done remotely. L
 itself with that account, and run `winget source update` once. Alternatively, use
 [package](package.md) or [chocolatey_package](chocolatey_package.md).
 
-If you skip this setup, preflight tries to run winget as SYSTEM. To do so, preflight creates a
-temporary scheduled task, even in a dry run. Microsoft does not support winget as SYSTEM, and these
-limits apply:
-
-- All packages must be `present`, come from the source `winget`, and have `scope: machine`. Their
-  installers must declare that scope.
-- Store apps and MSIX packages cannot be installed.
-- An installer's output appears only after the installer has exited. If you cancel the run, the
-  installer may keep running.
+If you skip this setup, preflight tries to [run winget as
+SYSTEM](../../internals/special-cases.md#winget-as-system), which works only for some packages.
 """
 
 from __future__ import annotations
