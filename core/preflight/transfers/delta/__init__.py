@@ -36,7 +36,7 @@ Sizes and limits:
 
 - The target gets a list for each file of 1 MiB or more, except videos, images and audio. In a
   folder, a file that compresses gets one from 64 kB. A list takes about 0.3 % of its file.
-- The folders of the lists are private. ``docs/reference/transfers.md`` has their paths and limits.
+- The folders of the lists are private. ``docs/internals/architecture.md`` has their paths.
 - Without a list, a file is compared in up to 8,192 blocks. On a LAN, that can be slower than
   sending them. A video with new sound or another container is sent nearly whole if it is longer
   than five minutes, because the blocks then outgrow its frames.
