@@ -93,6 +93,7 @@ BEST_SECTIONS = {
     "remove kiosk mode": "Remove kiosk mode",
     "permission denied": 'Fix a "permission denied" error',
     "rotate screen portrait": "Rotate the screen to portrait",
+    "rotate the screen": "Rotate the screen to portrait",
     "variable": "Variable precedence",
     "write a plugin": "Write a plugin (a custom module)",
     "use output of previous task": "Use the output of a command in a later task: register",
@@ -354,6 +355,7 @@ def test_cited_topic_opens_its_section(topic: str) -> None:
 
 def test_every_cited_topic_is_tested() -> None:
     tested = {*CITED_TOPICS, *dict(pages()), *BUILTINS, *Warn, *Reason, "prepare-windows.ps1"}
+    tested |= {*BEST_SECTIONS}  # an example in the help may be a search
     cited: set[str] = set()
     for folder in ("core", "preflight_tui", "docs"):
         for file in (ROOT / folder).rglob("*"):
