@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import importlib
+import os
 from argparse import SUPPRESS, Action, ArgumentParser, Namespace, RawDescriptionHelpFormatter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -271,7 +272,7 @@ def _misplaced_argument_error(word: str, argv: list[str], command: str, args: Na
         return "the value is not an argument: leave it out to be asked for it, or use --from-file"
     playbook = str(getattr(args, "playbook", None) or "")
     if playbook and word.endswith(_YAML_SUFFIXES):
-        if hasattr(args, "target") and not Path(playbook).suffix:
+        if hasattr(args, "target") and not Path(playbook).suffix and not os.path.isfile(playbook):
             return f"{playbook} is not a playbook: to select a target, write -t {playbook}"
         return (
             f"{command} takes one playbook, but {word} is a second: "

@@ -7,12 +7,14 @@ the path that the user should write instead, or an empty string.
 from __future__ import annotations
 
 import os
+import re
 from itertools import islice
 from pathlib import Path
 
 from preflight.parsing.suggest import nearest
 
 _MAX_ENTRIES = 1000  # of one folder, so that a hint never delays its error
+_NUMBER = re.compile(r"\d+")
 _ANSIBLE_FOLDERS = ("files", "templates")  # where Ansible would find a source
 
 
@@ -26,11 +28,21 @@ def in_nearby_folder(name: str, start: Path) -> str:
 
 
 def with_similar_name(name: str, start: Path) -> str:
-    """Look in the file's own folder for a file with a YAML extension added, or a similar name."""
+    """Look in the file's own folder for a file with a YAML extension added, or a similar name.
+
+    A name with another number is not similar: ``kiosk-2.conf`` is meant for another machine.
+    """
+    for extension in (".yml", ".yaml"):
+        if os.path.isfile(start / f"{name}{extension}"):
+            return f"{name}{extension}"
     folder, file_name = os.path.split(name)
-    files = [entry for entry in _entries(start / folder) if os.path.isfile(start / folder / entry)]
-    with_extension = [file for file in files if file in (f"{file_name}.yml", f"{file_name}.yaml")]
-    match = with_extension[-1] if with_extension else nearest(file_name, files)
+    numbers = _NUMBER.findall(file_name)
+    files = [
+        entry
+        for entry in _entries(start / folder)
+        if _NUMBER.findall(entry) == numbers and os.path.isfile(start / folder / entry)
+    ]
+    match = nearest(file_name, files)
     return os.path.join(folder, match) if match else ""
 
 

@@ -47,10 +47,8 @@ _FIRST_KEY = lazy_pattern(r"\s*(- +)?[^\s:]+\s*")
 _MALFORMED_KEYS = (
     (re.compile(r"\s*-[A-Za-z_]\w*:(\s|$)"), "add a space after the -"),
     (re.compile(r"\s*(- +)?[A-Za-z_]\w*:[^\s:/\\]"), "add a space after the colon"),
-    (
-        re.compile(r"\s*(- +)?[A-Za-z_]\w+:/(?!/)"),
-        "add a space after the colon",
-    ),  # not C:/ or a URL
+    # An absolute path follows the key. A drive such as C:/ and a URL do not count.
+    (re.compile(r"\s*(- +)?[A-Za-z_]\w+:/(?!/)"), "add a space after the colon"),
     (re.compile(r"\s*(- +)?[A-Za-z_]\w*\s*=\s"), "use a colon instead of ="),
 )
 
