@@ -8,6 +8,7 @@ import pytest
 from screenshots.recording import STOPS
 from tests.support.waiting import wait_until
 from tests.tui.terminal import PYTHON, tmux
+from tests.tui.tour import take_step
 
 pytestmark = pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")
 
@@ -30,11 +31,7 @@ def test_the_tour_leads_through_every_step(tmp_path, size, command):
             terminal.sees("Explore the demo")
             terminal.keys("d")
         for stop in STOPS:
-            for key in stop.keys.split():
-                terminal.keys(key.capitalize() if len(key) > 1 else key)
-            terminal.sees(*stop.texts)
-            if stop.keys == "m r":  # the question opens once the machine has named its apps
-                terminal.reads()
+            take_step(terminal, stop)
             assert not re.search(r"\d warning|warning:", terminal.text)
             assert not re.search(r"Tour \d/3(.*\n {11})?.*…", terminal.text)
             assert str(tmp_path) not in terminal.text

@@ -16,6 +16,7 @@ from tests.support.folders import read_tree, write_tree
 from tests.support.isolation import is_isolated
 from tests.support.site import Site
 from tests.tui.terminal import PYTHON, tmux
+from tests.tui.tour import take_step
 
 # A Mac has /dev/fd. On Linux that is a link into /proc, so it gets a hidden copy to point to.
 RESTRICT = (
@@ -72,9 +73,7 @@ def test_tour_of_the_demo(tmp_path):
     with tmux(tmp_path, (80, 24)) as terminal:
         terminal.start([*LIKE_A_MAC, "env", *folders, *PYTHON, "demo"])
         for stop in STOPS:
-            for key in stop.keys.split():
-                terminal.keys(key.capitalize() if len(key) > 1 else key)
-            terminal.sees(*stop.texts)
+            take_step(terminal, stop)
         terminal.keys("Escape")
         terminal.sees("Machines (24)", "24 healthy")
 
