@@ -2,7 +2,7 @@
 
 :func:`stage` works in four steps: ``dependencies.py`` finds the files and secrets that the tasks
 need, ``layout.py`` gives the files their names in the bundle, the tasks are rewritten to use those
-names, and ``writer.py`` writes the zip file. See ``docs/internals/bundle-format.md`` for the
+names, and ``writer.py`` writes the zip file. See ``docs/reference/bundle-format.md`` for the
 result.
 
 The same inputs must give the same bytes, so names are sorted and the timestamp does not come from

@@ -19,7 +19,7 @@ give each archive its own folder, or set `creates` to skip the comparison.
 ## Differences from tar and unzip
 
 Nothing is ever written outside `dest`. The whole archive is refused if it is [too
-large](../../internals/special-cases.md#size-limits-for-archives), or if a path in it is absolute,
+large](../special-cases.md#size-limits-for-archives), or if a path in it is absolute,
 contains `..`, or leads through a link. If the archive has device files, or links that may point
 outside `dest`, you must list them in `exclude`. For a Windows target, you must list all symbolic
 links in `exclude`.

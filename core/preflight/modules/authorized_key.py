@@ -37,7 +37,7 @@ symbolic link, because the account could point that link at someone else's file.
 creates such a link while the task runs, the task does not follow it.
 
 With `path`, the task [follows symbolic
-links](../../internals/special-cases.md#links-in-the-path-of-an-ssh-key-file), so use only folders
+links](../special-cases.md#links-in-the-path-of-an-ssh-key-file), so use only folders
 whose owner you trust.
 
 ## Where SSH keys are stored on Windows

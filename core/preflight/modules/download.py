@@ -63,7 +63,7 @@ headers and credentials are never sent there.
 Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 
 If the server compresses the file with gzip, the task [usually decompresses
-it](../../internals/special-cases.md#compressed-downloads).
+it](../special-cases.md#compressed-downloads).
 
 ## Wait for a busy server
 

@@ -51,7 +51,7 @@ source is executable. For a new directory, it applies the mode to the one that `
 the target's umask, usually 0755.
 
 A few modes [differ from
-`chmod`](../../internals/special-cases.md#owners-and-symbolic-modes-of-file).
+`chmod`](../special-cases.md#owners-and-symbolic-modes-of-file).
 
 ## Validate new content before replacing a file
 

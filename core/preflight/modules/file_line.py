@@ -31,7 +31,7 @@ that case the task replaces all `port=` lines at once, except those that are com
 replaced only one line, each later run would find another line to replace.
 
 With `after` or `before`, the task [first looks for the old line near that
-position](../../internals/special-cases.md#where-file_line-looks-for-the-old-line-near-an-anchor).
+position](../special-cases.md#where-file_line-looks-for-the-old-line-near-an-anchor).
 
 ## Edit one section of an INI file or sshd_config
 

@@ -41,7 +41,7 @@ only to new rules. To clear `program`, remove the rule and create it again. If y
 protocol of an ICMP rule, the rule is briefly disabled, and loses its ICMP types.
 
 Several rules can have [the same
-name](../../internals/special-cases.md#firewall_rule-with-several-rules-of-one-name-on-windows).
+name](../special-cases.md#firewall_rule-with-several-rules-of-one-name-on-windows).
 `ensure: absent` always removes all rules of that name.
 """
 

@@ -20,7 +20,7 @@ restart the target yourself.
 ## Detect whether Linux needs a reboot
 
 With `if_needed`, the task [looks for signs of a pending
-reboot](../../internals/special-cases.md#how-reboot-detects-whether-linux-needs-a-restart), such as
+reboot](../special-cases.md#how-reboot-detects-whether-linux-needs-a-restart), such as
 Debian's file `reboot-required`.
 
 If the system has no way to tell whether it needs a restart, the task is skipped, and says why. If

@@ -21,7 +21,7 @@ is not met. A unit in systemd's state `failed` counts as stopped.
 
 `disabled` *masks* the unit, so that nothing can start it. To undo that, apply another
 `startup_type`. A unit of your own in `/etc/systemd/system` is [only
-disabled](../../internals/special-cases.md#disabled-systemd-units).
+disabled](../special-cases.md#disabled-systemd-units).
 
 - `restarted` runs a `oneshot` unit until it exits, and fails if the unit fails.
 - With `user`, the task still needs root privileges. The account must be logged in, or
@@ -36,7 +36,7 @@ changes to `backup.service`. Likewise, a task for a socket or path unit notices 
 service that the unit starts.
 
 - A service keeps running its old process until a task with `state: restarted` restarts it.
-- A [timer or socket](../../internals/special-cases.md#edited-timers-and-sockets)
+- A [timer or socket](../special-cases.md#edited-timers-and-sockets)
   uses its new settings at once.
 
 ## Manage Windows services

@@ -13,7 +13,7 @@
 The command runs on every apply. To make the task idempotent, so that it skips the command when the
 work is already done, set `creates` or `unless`. Any exit code other than 0 fails the task. The
 command's standard input is empty. Otherwise it runs [much as it would under
-`ssh`](../../internals/special-cases.md#compare-a-task-with-ssh-and-sudo).
+`ssh`](../special-cases.md#compare-a-task-with-ssh-and-sudo).
 
 ## Write a shell script in a task
 
@@ -54,7 +54,7 @@ If the program is not installed, the task fails. `#!/usr/bin/env -S` works on ev
 expands `${NAME}`.
 
 The script is stored in [a private temporary
-file](../../internals/special-cases.md#the-file-of-a-script-with-a--line), so it can start itself
+file](../special-cases.md#the-file-of-a-script-with-a--line), so it can start itself
 again with `exec "$0"`.
 
 The filter `quote` is only for shells. Pass values to other languages in `args`, and pass secrets

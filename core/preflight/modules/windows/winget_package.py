@@ -20,7 +20,7 @@ itself with that account, and run `winget source update` once. Alternatively, us
 [package](package.md) or [chocolatey_package](chocolatey_package.md).
 
 If you skip this setup, preflight tries to [run winget as
-SYSTEM](../../internals/special-cases.md#winget-as-system), which works only for some packages.
+SYSTEM](../special-cases.md#winget-as-system), which works only for some packages.
 """
 
 from __future__ import annotations
