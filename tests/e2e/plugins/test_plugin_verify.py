@@ -260,7 +260,10 @@ def test_reports_a_missing_interpreter(tmp_path: Path) -> None:
     path = tmp_path / "preflight-plugin-demo"
     path.write_text("#!/usr/bin/python9\n")
     path.chmod(0o755)
-    arguments = f"{path} needs the interpreter /usr/bin/python9, which is not installed"
+    arguments = (
+        f"{path} needs the interpreter /usr/bin/python9, which is not installed: "
+        "install it, or correct the #! line"
+    )
     assert f"seen: {arguments}\n" in verify(tmp_path, path).stdout
     entry = {"t_ms": 0, "dir": "in", "plugin": "demo", "pid": 1, "text": "x"}
     (tmp_path / "wire.ndjson").write_text('{"trace": 1}\n' + json.dumps(entry) + "\n")
