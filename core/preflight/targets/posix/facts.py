@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import shlex
 from contextlib import suppress
 
 import msgspec
@@ -16,57 +17,63 @@ from preflight.targets.posix import overlay
 from preflight.targets.posix.kill import LEADER_MARK, MARK
 from preflight.warnings import NamedWarning, Warn
 
-# Starting programs dominates the cost, and on a recent Linux the probe starts none. It prints once,
-# so that the reply is one packet.
+# Starting processes dominates the cost, and on a recent Linux the probe starts none. Over SSH, the
+# work shell runs it without a subshell, so it must never exit, nor set a name without our prefix.
+# It prints once, so that the reply is one packet.
 PROBE = compact(
     r"""
-LC_ALL=C; export LC_ALL
-report= uid= sysctl=/proc/sys/kernel
-add() { report="$report$1=$2
+pf_add() { pf_found="$pf_found$1=$2
 "; }
-if read -r kernel <$sysctl/ostype && read -r name <$sysctl/hostname &&
-  read -r arch <$sysctl/arch; then
-  while read -r key _ uid _ && [ "$key" != Uid: ]; do :; done </proc/self/status
-  set -- "$kernel" "$name" "$arch" "${uid:-$(id -u)}"
-else
-  set -- $(uname -snm 2>/dev/null && id -u 2>/dev/null)
-fi
-if [ $# -ge 3 ]; then add kernel "$1"; add hostname "$2"; add arch "$3"; add uid "${4:-}"
-else add hostname "$(hostname 2>/dev/null)"
-fi
-if command -v apt-get >/dev/null 2>&1; then add package_manager apt
-elif command -v dnf >/dev/null 2>&1; then add package_manager dnf
-fi
-[ -d /run/systemd/system ] && add init systemd
-command -v sudo >/dev/null 2>&1 && add sudo yes
-[ -w /etc/preflight/changed ] && add launcher yes
-command -v gzip >/dev/null 2>&1 && add gzip yes
-read -r value <$sysctl/random/boot_id && add boot_id "$value"
-read -r value </etc/machine-id && add machine_id "$value"
-read -r value </proc/1/stat && add init_stat "$value"
-{ read -r _ && read -r value _; } </proc/net/route &&  # the default route comes first
-  read -r value <"/sys/class/net/$value/address" && add mac "$value"
+pf_probe() {
+  pf_found= pf_uid= pf_sysctl=/proc/sys/kernel
+  if read -r pf_kernel <$pf_sysctl/ostype && read -r pf_host <$pf_sysctl/hostname &&
+    read -r pf_arch <$pf_sysctl/arch; then
+    while read -r pf_key pf_value pf_uid pf_value && [ "$pf_key" != Uid: ]; do :
+    done </proc/self/status
+    set -- "$pf_kernel" "$pf_host" "$pf_arch" "${pf_uid:-$(id -u)}"
+  else
+    set -- $(uname -snm 2>/dev/null && id -u 2>/dev/null)
+  fi
+  if [ $# -ge 3 ]; then
+    pf_add kernel "$1"; pf_add hostname "$2"; pf_add arch "$3"; pf_add uid "${4:-}"
+  else pf_add hostname "$(hostname 2>/dev/null)"
+  fi
+  if command -v apt-get >/dev/null 2>&1; then pf_add package_manager apt
+  elif command -v dnf >/dev/null 2>&1; then pf_add package_manager dnf
+  fi
+  [ -d /run/systemd/system ] && pf_add init systemd
+  command -v sudo >/dev/null 2>&1 && pf_add sudo yes
+  [ -w /etc/preflight/changed ] && pf_add launcher yes
+  command -v gzip >/dev/null 2>&1 && pf_add gzip yes
+  read -r pf_value <$pf_sysctl/random/boot_id && pf_add boot_id "$pf_value"
+  read -r pf_value </etc/machine-id && pf_add machine_id "$pf_value"
+  read -r pf_value </proc/1/stat && pf_add init_stat "$pf_value"
+  # The default route comes first.
+  [ -r /proc/net/route ] && { read -r pf_value && read -r pf_key pf_value; } </proc/net/route &&
+    read -r pf_value <"/sys/class/net/$pf_key/address" && pf_add mac "$pf_value"
 """
     + overlay.DETECT
     + r"""
-case ${XDG_STATE_HOME-} in /*) d=$XDG_STATE_HOME ;; *) d=${HOME-}/.local/state ;; esac
-for f in "$d/preflight-tui/notes/${note_prefix-}"*.json; do
-  [ -f "$f" ] && read -r value <"$f" && add change_note "$value"
-done
-f=$d/preflight-tui/notes/${note_file-} value=
-[ ! -f "$f" ] || { read -r value <"$f"; add note "$value"; }
-f=$d/preflight-tui/notes/identity.json
-[ -f "$f" ] && read -r value <"$f" && add identity_note "$value"
-# This comes last, because a syntax error in the file ends the shell.
-trap 'printf %s "$report"; exit 0' EXIT
-for f in /etc/os-release /usr/lib/os-release; do
-  if [ -r "$f" ]; then
-    . "$f" >/dev/null
-    add name "${ID:-}"; add version "${VERSION_ID:-}"
+  pf_notes=${HOME-}/.local/state/preflight-tui/notes
+  case ${XDG_STATE_HOME-} in /*) pf_notes=$XDG_STATE_HOME/preflight-tui/notes ;; esac
+  for pf_file in "$pf_notes/${pf_note_prefix-}"*.json; do
+    [ -f "$pf_file" ] && read -r pf_value <"$pf_file" && pf_add change_note "$pf_value"
+  done
+  pf_file=$pf_notes/${pf_note_file-} pf_value=
+  [ ! -f "$pf_file" ] || { read -r pf_value <"$pf_file"; pf_add note "$pf_value"; }
+  pf_file=$pf_notes/identity.json
+  [ -f "$pf_file" ] && read -r pf_value <"$pf_file" && pf_add identity_note "$pf_value"
+  for pf_file in /etc/os-release /usr/lib/os-release; do
+    [ -f "$pf_file" ] && [ -r "$pf_file" ] || continue
+    while read -r pf_value || [ -n "$pf_value" ]; do
+      case $pf_value in ID=* | VERSION_ID=*) pf_add "${pf_value%%=*}" "${pf_value#*=}" ;; esac
+    done <"$pf_file"
     break
-  fi
-done
-exit 0
+  done
+  printf %s "$pf_found"
+}
+pf_probe
+unset pf_found pf_value
 """
 )
 
@@ -153,7 +160,7 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True):
 
 def probe_for(name: str, note_file: str) -> str:
     """Return the probe for the target called ``name``, which also sends its notes."""
-    return f"note_prefix={file_prefix(name)} note_file={note_file}\n{PROBE}"
+    return f"pf_note_prefix={file_prefix(name)} pf_note_file={note_file}\n{PROBE}"
 
 
 def parse_probe(text: str) -> Probe:
@@ -167,8 +174,8 @@ def parse_probe(text: str) -> Probe:
     return Probe(
         info=TargetInfo(
             family=_FAMILIES.get(values.get("kernel", ""), "unknown"),
-            name=values.get("name", ""),
-            version=values.get("version", ""),
+            name=_unquoted(values.get("ID", "")),
+            version=_unquoted(values.get("VERSION_ID", "")),
             arch=values.get("arch", ""),
             hostname=values.get("hostname", ""),
             package_manager=values.get("package_manager", ""),
@@ -190,6 +197,14 @@ def parse_probe(text: str) -> Probe:
         has_gzip="gzip" in values,
         overlay_root="overlay_root" in values,
     )
+
+
+def _unquoted(value: str) -> str:
+    """Return a value of ``os-release``, which is quoted as in a shell, or "" if it is damaged."""
+    try:
+        return next(iter(shlex.split(value)), "")
+    except ValueError:
+        return ""
 
 
 def parse_facts(info: TargetInfo, text: str) -> dict[str, object]:

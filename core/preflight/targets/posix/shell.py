@@ -158,8 +158,10 @@ def boot_text(token: str, script: str = "") -> bytes:
 
     Stdout carries login messages, the marker ``S clock``, the output of ``script``, and ``W pid``,
     followed by ``B`` if ``printf`` is built in. Stderr carries an empty marker.
+
+    The work shell itself runs ``script``, which must neither exit nor change its environment.
     """
-    run = f"( {script}\n) </dev/null 2>/dev/null\n" if script else ""
+    run = f"{{ {script}\n}} </dev/null 2>/dev/null\n" if script else ""
     begin = f"pf_read_clock; printf '\\036{token} S %s\\n' \"$pf_now\"\n"
     ready = f"printf '\\036{token} W %s\\n' \"$$$pf_printf\"; printf '\\036{token}\\n' >&2\n"
     return (CLOCK + END_BACKGROUND + _BOOT + begin + run + ready).encode()

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
 import pytest
 
 from preflight.events import TargetInfo
-from preflight.targets.posix.facts import FACTS, PROBE, parse_facts, parse_probe
+from preflight.targets.posix.facts import FACTS, PROBE, parse_facts, parse_probe, probe_for
 
 PC = {"dmi/sys_vendor": "Contoso\n", "dmi/product_name": "Player 3 \n"}
 BOARD = {"tree/model": "Board 4 Model B\0", "tree/serial-number": "10000000abc\0"}
@@ -75,7 +76,13 @@ def test_only_an_overlay_in_memory_draws_a_warning(
 
 @pytest.mark.parametrize("shell", ["sh", "bash"])
 @pytest.mark.parametrize(
-    ("release", "name"), [("ID=fedora\necho uid=7\n", "fedora"), ('ID="fedora\n', "")]
+    ("release", "name"),
+    [
+        ("ID=fedora\necho uid=7\n", "fedora"),
+        ('ID="fedora\n', ""),
+        ("exit 1\nID_LIKE=suse\nID='sles' # a comment\n", "sles"),
+        ('ID=linux\nID="opensuse-leap"', "opensuse-leap"),
+    ],
 )
 def test_probe_survives_any_release_file(tmp_path: Path, shell: str, release: str, name: str):
     (tmp_path / "os-release").write_text(release, encoding="ascii")
@@ -83,3 +90,15 @@ def test_probe_survives_any_release_file(tmp_path: Path, shell: str, release: st
     ran = subprocess.run([shell, "-c", script], capture_output=True, text=True, check=True)
     probe = parse_probe(ran.stdout)
     assert (probe.info.name, probe.account.uid) == (name, os.getuid())
+
+
+@pytest.mark.parametrize("shell", ["sh", "bash"])
+def test_probe_leaves_the_variables_of_the_work_shell_alone(shell: str):
+    """A login may export any name, and the user's commands must get its value."""
+    listing = "set; echo arguments=$#"
+    script = f"{listing}; echo probe:\n{{ {probe_for('a', 'a.json')}\n}} >/dev/null\n{listing}"
+    ran = subprocess.run([shell], input=script, capture_output=True, text=True, check=True)
+    before, after = (set(re.findall(r"(?m)^\w+=.*", part)) for part in ran.stdout.split("probe:\n"))
+    assert "arguments=0" in after
+    changed = {line.partition("=")[0] for line in before ^ after}
+    assert {name for name in changed if not name.startswith("pf_")} <= {"_", "PIPESTATUS"}
