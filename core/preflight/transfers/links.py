@@ -17,7 +17,7 @@ from preflight.transfers.tree import Tree
 # Moving the link into the parent folder renames it over the old one. Naming the old link instead
 # would move it into the folder that the link points to. The mv of uutils 0.0.30 refuses a link that
 # dangles, as a relative one does in the temporary folder; Perl then renames it.
-REPLACE_LINK = r"""
+_REPLACE_LINK = r"""
 replace_link() {
   temporary=${2%/*}/.preflight-link-$$
   new=$temporary/${2##*/}
@@ -30,15 +30,18 @@ replace_link() {
   [ $code = 0 ] || exit 1
 }
 """
-"""Defines the atomic ``replace_link TO PATH``, which reads ``$owner`` and ``$group``."""
 
 # A link that replaces nothing and needs no owner appears atomically, with one process.
-_PUT_LINK = r"""
+PUT_LINK = (
+    _REPLACE_LINK
+    + r"""
 put_link() {
   if [ -n "$owner$group" ] || [ -e "$2" ] || [ -L "$2" ]; then replace_link "$@"
   else ln -sn -- "$1" "$2" || exit 1; fi
 }
 """
+)
+"""Defines the atomic ``put_link TO PATH``, which reads ``$owner`` and ``$group``."""
 
 # Only GNU's readlink reads many links in one process.
 _READ_LINKS = r"""
@@ -65,7 +68,7 @@ async def create_links(
 ) -> None:
     """Create or replace links, given by their names in ``root``."""
     owner = f"owner={permissions.owner or ''} group={permissions.group or ''}"
-    lines = [PROLOGUE, REPLACE_LINK, _PUT_LINK, owner]
+    lines = [PROLOGUE, PUT_LINK, owner]
     for name, link in links.items():
         folder, base = posixpath.split(posixpath.join(root, name))
         lines.append(f"enter {quote(folder)}; put_link {quote(link)} {quote(f'./{base}')}")

@@ -4,7 +4,7 @@ import shutil
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.transfers.links import REPLACE_LINK
+from preflight.transfers.links import PUT_LINK
 from tests.support.stub_programs import first_on_path, write_program
 
 
@@ -44,7 +44,7 @@ async def test_destination_may_come_later(bench, tmp_path):
 async def test_link_is_switched_if_mv_refuses_dangling_links(bench, tmp_path):
     """The mv of uutils 0.0.30 does."""
     write_program(tmp_path / "bin/mv", '[ -e "$2" ] && exec /bin/mv "$@"')
-    script = f"{REPLACE_LINK}PATH={tmp_path}/bin:$PATH; replace_link bin {tmp_path}/current"
+    script = f"{PUT_LINK}PATH={tmp_path}/bin:$PATH; replace_link bin {tmp_path}/current"
     (tmp_path / "current").symlink_to(".")
     assert (await bench.ctx.exec(script)).exit_code == 0
     assert os.readlink(tmp_path / "current") == "bin"
