@@ -56,7 +56,7 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import assign, padded
 from preflight.module_support.trial import Machine, Trial
 from preflight.project.playbook.model import OtherModule, TaskSpec
-from preflight.transfers.links import PUT_LINK
+from preflight.transfers.links import PUT_LINKS
 from preflight.warnings import NamedWarning
 
 # Reading a link's owner and group takes four processes, so that is done only ``with_owner``.
@@ -187,11 +187,11 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
         script, message = f"[ ! -L {path} ] || rm -f {path}", f"removed {params.path}"
         if params.ensure == "present":
             message = f"linked {params.path} to {params.to}"
-            script = f"""{PUT_LINK}umask 022
+            script = f"""{PUT_LINKS}umask 022
 {permissions.parents_script(params.path) if state.link.missing_parents else ""}
 link={path} {assign(owner=permissions.owner, group=permissions.group)}
 {{ [ -d "${{link%/*}}/" ] || mkdir -p "${{link%/*}}/"; }} &&
-put_link {quote(params.to or "")} {path}"""
+put_links "${{link%/*}}" {quote(params.to or "")} "${{link##*/}}\""""
             if not state.link.exists:
                 name = posixpath.basename(params.path)
                 script += f" || exit\n{permissions.hand_over_script(state.link, name)}"

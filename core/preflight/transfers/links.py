@@ -14,34 +14,48 @@ from preflight.transfers.folders import batches
 from preflight.transfers.posix import PROLOGUE
 from preflight.transfers.tree import Tree
 
-# Moving the link into the parent folder renames it over the old one. Naming the old link instead
+_LINKS_AT_ONCE = 100  # that share a temporary folder and one mv
+
+# A link that replaces nothing and needs no owner appears atomically, with one process. The others
+# are made in a temporary folder, and their paths there replace the function's arguments.
+#
+# Moving a link into the parent folder renames it over the old one. Naming the old link instead
 # would move it into the folder that the link points to. The mv of uutils 0.0.30 refuses a link that
 # dangles, as a relative one does in the temporary folder; Perl then renames it.
-_REPLACE_LINK = r"""
-replace_link() {
-  temporary=${2%/*}/.preflight-link-$$
-  new=$temporary/${2##*/}
-  (umask 077; mkdir "$temporary") || exit
-  ln -s -- "$1" "$new" &&
-    { [ -z "$owner$group" ] || chown -h -- "$owner${group:+:$group}" "$new"; } &&
-    { mv -f "$new" "${2%/*}/" || perl -e 'rename shift, shift or exit 1' -- "$new" "$2" 2>&-; }
+PUT_LINKS = r"""
+put_links() {
+  link_folder=$1 link_temporary=
+  shift
+  make_links "$@"
   code=$?
-  rm -rf "$temporary"
+  [ -z "$link_temporary" ] || rm -rf "$link_temporary"
   [ $code = 0 ] || exit 1
 }
-"""
-
-# A link that replaces nothing and needs no owner appears atomically, with one process.
-PUT_LINK = (
-    _REPLACE_LINK
-    + r"""
-put_link() {
-  if [ -n "$owner$group" ] || [ -e "$2" ] || [ -L "$2" ]; then replace_link "$@"
-  else ln -sn -- "$1" "$2" || exit 1; fi
+make_links() {
+  links_left=$(($# / 2))
+  while [ $((links_left -= 1)) -ge 0 ]; do
+    if [ -z "$owner$group" ] && [ ! -e "$link_folder/$2" ] && [ ! -L "$link_folder/$2" ]; then
+      ln -sn -- "$1" "$link_folder/$2" || return
+    else
+      [ -n "$link_temporary" ] || (umask 077; mkdir "$link_folder/.preflight-link-$$") || return
+      link_temporary=$link_folder/.preflight-link-$$
+      ln -s -- "$1" "$link_temporary/$2" || return
+      set -- "$@" "$link_temporary/$2"
+    fi
+    shift 2
+  done
+  [ $# != 0 ] || return 0
+  [ -z "$owner$group" ] || chown -h -- "$owner${group:+:$group}" "$@" || return
+  mv -f "$@" "$link_folder/" || for new; do
+    [ ! -L "$new" ] ||
+      perl -e 'rename shift, shift or exit 1' -- "$new" "$link_folder/${new##*/}" 2>&- || return
+  done
 }
 """
-)
-"""Defines the atomic ``put_link TO PATH``, which reads ``$owner`` and ``$group``."""
+"""Defines ``put_links FOLDER TO NAME [TO NAME]...``, which puts each link in place atomically.
+
+It reads ``$owner`` and ``$group``, and exits if it fails.
+"""
 
 # Only GNU's readlink reads many links in one process.
 _READ_LINKS = r"""
@@ -68,8 +82,13 @@ async def create_links(
 ) -> None:
     """Create or replace links, given by their names in ``root``."""
     owner = f"owner={permissions.owner or ''} group={permissions.group or ''}"
-    lines = [PROLOGUE, PUT_LINK, owner]
+    by_folder: dict[str, list[str]] = {}
     for name, link in links.items():
         folder, base = posixpath.split(posixpath.join(root, name))
-        lines.append(f"enter {quote(folder)}; put_link {quote(link)} {quote(f'./{base}')}")
+        by_folder.setdefault(folder, []).append(f"{quote(link)} {quote(base)}")
+    lines = [PROLOGUE, PUT_LINKS, owner]
+    for folder, pairs in by_folder.items():
+        for start in range(0, len(pairs), _LINKS_AT_ONCE):
+            arguments = " ".join(pairs[start : start + _LINKS_AT_ONCE])
+            lines.append(f"enter {quote(folder)}; put_links . {arguments}")
     expect(await ctx.exec("\n".join(lines)), f"cannot create the links in {root}")

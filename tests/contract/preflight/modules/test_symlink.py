@@ -4,7 +4,8 @@ import shutil
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.transfers.links import PUT_LINK
+from preflight.module_support.paths.permissions import Permissions
+from preflight.transfers.links import PUT_LINKS, create_links
 from tests.support.stub_programs import first_on_path, write_program
 
 
@@ -44,7 +45,7 @@ async def test_destination_may_come_later(bench, tmp_path):
 async def test_link_is_switched_if_mv_refuses_dangling_links(bench, tmp_path):
     """The mv of uutils 0.0.30 does."""
     write_program(tmp_path / "bin/mv", '[ -e "$2" ] && exec /bin/mv "$@"')
-    script = f"{PUT_LINK}PATH={tmp_path}/bin:$PATH; replace_link bin {tmp_path}/current"
+    script = f"{PUT_LINKS}PATH={tmp_path}/bin:$PATH; put_links {tmp_path} bin current"
     (tmp_path / "current").symlink_to(".")
     assert (await bench.ctx.exec(script)).exit_code == 0
     assert os.readlink(tmp_path / "current") == "bin"
@@ -60,3 +61,28 @@ async def test_owner_is_read_only_if_the_task_sets_it(bench, tmp_path, monkeypat
     for own in ({"owner": os.getuid()}, {"group": os.getgid()}):
         assert not (await bench.check("symlink", **link, **own)).needs_change
     assert log.exists()
+
+
+async def test_many_links_of_a_folder_are_replaced_with_few_processes(bench, tmp_path, monkeypatch):
+    log, root = tmp_path / "calls", tmp_path.resolve() / "root"
+    write_program(tmp_path / "bin/mv", f'echo >>"{log}"; exec {shutil.which("mv")} "$@"')
+    first_on_path(tmp_path / "bin", monkeypatch)
+    (root / "folder").mkdir(parents=True)
+    links = {f"-it's {number}": f"-to *{number}" for number in range(120)}
+    for name in list(links)[::2]:  # the others are new
+        (root / name).symlink_to("folder")
+    await create_links(str(root), links, Permissions(), bench.ctx)
+    assert {path.name: os.readlink(path) for path in root.iterdir() if path.is_symlink()} == links
+    assert sorted(os.listdir(root)) == sorted([*links, "folder"])
+    assert os.listdir(root / "folder") == []
+    assert log.read_text() == "\n\n"
+
+
+async def test_link_that_cannot_be_replaced_fails_and_leaves_nothing_behind(bench, tmp_path):
+    root = tmp_path.resolve() / "root"
+    (root / "folder/inner").mkdir(parents=True)
+    (root / "link").symlink_to("old")
+    with pytest.raises(ModuleError, match="cannot create the links"):
+        await create_links(str(root), {"folder": "new", "link": "new"}, Permissions(), bench.ctx)
+    assert sorted(os.listdir(root)) == ["folder", "link"]
+    assert os.listdir(root / "folder") == ["inner"]
