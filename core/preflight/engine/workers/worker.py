@@ -217,7 +217,7 @@ def main(idle_timeout_s: float = 0) -> None:
     worker = Worker(setup, output.send)
     setup.config.vault.read_with(worker.read_secret)
     gc.freeze()
-    gc.set_threshold(10_000)  # with the default, collecting takes a twentieth of the CPU time
+    gc.set_threshold(50_000)  # most objects of a task then die before a collection scans them
     asyncio.run(worker.serve(incoming))
 
 

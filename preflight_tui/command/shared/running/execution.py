@@ -60,7 +60,7 @@ def run_request(
     ``observer`` may add sinks before it starts. ``warnings`` are about the command line.
     """
     gc.freeze()
-    gc.set_threshold(10_000)  # with the default, collecting takes a twentieth of a run's CPU time
+    gc.set_threshold(50_000)  # most objects of a task then die before a collection scans them
     original_cwd = Path.cwd()  # a retry changes to the folder of the original run
     validation = TwoStepValidation(partial(show_notice, args))
     prepared = prepare_request(request, args, validation.before_claim, fetch=True)
