@@ -27,6 +27,7 @@ SMALL_RUNS = {
     "forward": "--megabytes 2 --requests 20 --rounds 1",
     "frame_size": "screenshots/wall.png x11",
     "gnome_capture": "1",
+    "growth": "--scale 0.01",
     "halt": "--waiting 2",
     "handlers": "--files 3",
     "headless": "",
