@@ -108,7 +108,7 @@ class Builtin(NamedTuple):
     advice. That for the value wins, and ``false`` stands for all its spellings. Quoted YAML in it
     is tested."""
     trial: Callable[[Machine], Trial | None] | None = None
-    """Returns the trial for ``doctor --modules``. Its docstring names the resource for users."""
+    """Returns the trial for ``doctor --modules``. Its docstring names what it creates."""
     creates_files: bool = False
     """Whether a local task may create the source file of a later one."""
     shares_work: Callable[[Args], bool] | None = None

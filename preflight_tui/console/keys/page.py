@@ -62,16 +62,10 @@ The console copies text with `wl-copy`, `xclip`, `xsel`, `pbcopy` or PowerShell,
 the text to tmux or the terminal. If the confirmation says "Sent", only the terminal has received
 the text. Some terminals ignore such text, so it may not be in your clipboard.
 
-## Disable the mouse in the console
-
-To select text with your terminal, press `M`, which disables the console's own use of the mouse.
-Press `M` again to enable the mouse.
-
 ## Choose a colour theme
 
 `--theme` accepts `dark`, `light`, `contrast` or `ansi`. The theme `ansi` uses the terminal's own
-colours, and is also selected by the environment variable `NO_COLOR`. The other themes adapt to a
-terminal with 256 or 16 colours, which the console detects from `TERM` and `COLORTERM`. If you
+colours, and is also selected by the environment variable `NO_COLOR`. If you
 choose a theme in the command palette, the console saves it in `~/.config/preflight-tui/theme`.
 
 ## Change a keyboard shortcut
@@ -90,8 +84,7 @@ cancel = "x"
 cancel_all = "X,ctrl+x"
 ```
 
-Your keys replace the default keys of that shortcut. If you give several keys, the hints on the
-screen show the first key. The console reports invalid and conflicting keys when it starts.
+Your keys replace the default keys of that shortcut.
 """
 
 

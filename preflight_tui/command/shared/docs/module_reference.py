@@ -210,7 +210,6 @@ _BLOCKS: dict[str, Callable[[], str]] = {
     "modules": _index,
     "batched": lambda: _links(lambda builtin: bool(builtin.requires.batchable)),
     "elevation": lambda: _grouped("needs elevation", lambda it: it.elevation and it.elevation.when),
-    "trials": lambda: _grouped("resource", lambda it: it.trial and it.trial.__doc__),
     "ansible": _ansible_modules,
     "warnings": warning_entries,
     "names": lambda: _table(
