@@ -26,13 +26,9 @@ links in `exclude`.
 
 - Without `delete`, the task never replaces one kind of entry with another, such as a folder with a
   file.
-- The task fails if `strip_components` gives two files the same name, or if nothing is left to
-  unpack.
 - New files and folders get their mode from the archive, except that only their owner may write to
-  them, and the setuid and setgid bits are dropped. An existing file
-  [keeps its mode](sync.md#permissions-of-synced-files), even if a new archive has a different mode
-  for it. To change the mode of an existing file, add a `file` task with a `mode`.
-- The task [fails](../warnings.md#private_source) instead of making a private file public.
+  them, and the setuid and setgid bits are dropped. An existing file [keeps its
+  mode](sync.md#permissions-of-synced-files), even if a new archive has a different mode for it.
 - Hard links become copies. Owners and modification times are not copied.
 - A zip file from macOS may contain a folder `__MACOSX`, and a tar file from macOS may contain files
   whose names start with `._`. To leave these files out, set `exclude: [__MACOSX, "._*"]`.
@@ -51,8 +47,7 @@ Explorer's zip files as code page 437, and prints a warning.
 
 On a slow connection, prefer `src`. With `remote_src`, the controller must first download the
 archive from the target to see what it contains. The controller downloads each version of the
-archive once, even in a dry run. The target then unpacks its own copy. If the target cannot unpack
-the format, as with a tar file on Windows, the controller unpacks the archive and uploads the files.
+archive once, even in a dry run.
 """
 
 from __future__ import annotations

@@ -13,11 +13,6 @@
 ```
 
 The task changes nothing, so it also runs in a dry run and needs no approval in a review.
-
-## Assertions in a dry run
-
-If an earlier task would change something, a false condition on a `register` result does not fail a
-dry run. The task shows as [`waits`](../limits.md#limits-of-a-dry-run) instead.
 """
 
 from __future__ import annotations

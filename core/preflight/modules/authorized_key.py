@@ -9,21 +9,15 @@ r"""Adds or removes the SSH public keys that may log in to an account.
       - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFVXmFWSfaLCn8tmPoKWtGxTrhbAwpUsq5lEnGBsL5MZ anna
 ```
 
-The diff shows each key's fingerprint. If the file already has a key, but with different options or
-a different comment, the task replaces that key's line.
+If the file already has a key, but with different options or a different comment, the task replaces
+that key's line.
 
 ## Invalid SSH keys and lockout protection
 
-The task never writes a line that sshd rejects. It refuses invalid options, damaged keys,
-certificates, RSA keys under 1024 bits, and two keys on one line.
+The task never writes a line that sshd rejects, and does not [remove the key that preflight has
+logged in with](../warnings.md#login_key_removed).
 
-The task [fails](../warnings.md#login_key_removed) instead of removing the key that preflight has
-logged in with, whether by `exclusive` or by `ensure: absent`. To replace that key, first apply a
-list with both keys. Then set the host's `private_key` to the new key, and remove the old one.
-
-The task refuses `exclusive` if the account would be left without a working key. It also refuses
-`exclusive` in a loop over keys, because each item would remove the key of the previous item. List
-all keys under `key` instead.
+The task refuses `exclusive` if the account would be left without a working key.
 
 sshd may refuse a login even with a valid key. The task cannot foresee that, because it does not
 read sshd's configuration or test the key's `from` option. For example, with `UsePAM no`, sshd
@@ -33,12 +27,10 @@ rejects a new account that has no password yet.
 
 The keys go into `~/.ssh/authorized_keys`, which may be up to 64 KiB long. The account owns the
 folder and the file, with the modes `0700` and `0600`. The task fails if the folder or the file is a
-symbolic link, because the account could point that link at someone else's file. Even if the account
-creates such a link while the task runs, the task does not follow it.
+symbolic link, because the account could point that link at someone else's file.
 
-With `path`, the task [follows symbolic
-links](../special-cases.md#links-in-the-path-of-an-ssh-key-file), so use only folders
-whose owner you trust.
+With `path`, the task follows symbolic links, so use only folders whose owner you trust. If the key
+file is a bind mount, you must name it in `path`.
 
 ## Where SSH keys are stored on Windows
 

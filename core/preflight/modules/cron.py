@@ -18,7 +18,7 @@ stay as they are. The target needs cron and its `crontab` program.
 
 Each job is marked with the comment `# preflight: NAME`. If the crontab already has an unmarked line
 with the same schedule and command, the task adds its comment to that line instead of adding a
-second job. If someone has commented out the task's job, the task enables the job again.
+second job.
 
 If Ansible created a job with the same `name`, that job keeps its comment `#Ansible: NAME`, so that
 both tools can manage it.
@@ -28,7 +28,6 @@ shell is `sh`, which is often not Bash, so write `>FILE 2>&1` and not `&>FILE`. 
 would in a shell: the character has a special meaning to cron, but the task escapes it for you.
 
 If `schedule` has both a day of the month and a weekday, cron runs the job when *either* matches.
-For example, `0 3 1 * mon` runs the job on the first day of each month, and also on every Monday.
 
 A range of hours cannot span midnight, so write `22-23,0-6` instead of `22-6`.
 
@@ -42,9 +41,6 @@ expand `$NAME` in a value.
 
 A task that sets `file` needs root privileges. A new file gets the mode `0644`, and any file that
 contains a secret gets `0600`. When the task removes the last line of a file, it deletes the file.
-
-The task fails if the file is a link. It also fails if anyone but root can write to the file,
-because cron ignores such a file.
 """
 
 from __future__ import annotations

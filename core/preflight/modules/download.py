@@ -11,8 +11,7 @@
     strip_components: 1
 ```
 
-The file appears at `dest` only when it is complete. Give a `checksum` if you can. A
-[review](../../guides/review.md) covers the file's content only if the task has a checksum.
+The file appears at `dest` only when it is complete. Give a `checksum` if you can.
 
 A dry run does not contact the server. A [bundle](../../guides/bundles.md) does not contain the
 file: the download happens when the bundle is applied. For a target without a network connection,
@@ -20,22 +19,16 @@ use the [file](file.md) module instead.
 
 ## Download a new version of a file
 
-With a `checksum`, the task downloads the file whenever `dest` has a different checksum. Without a
-checksum, the task downloads the file again when you change `url`, but it does not notice new
-content at the same URL. A new user name or password in `url` is not a change. A new query is a
+Without a checksum, the task downloads the file again when you change `url`, but it does not notice
+new content at the same URL. A new user name or password in `url` is not a change. A new query is a
 change, so a signed URL that differs in every run needs a `checksum`.
 
-The target records a digest of the URL in a
-[tracking file](../runs.md#where-the-tracking-files-are-stored-on-a-machine). If `dest` exists and
-has no such record, the task downloads the file once, and compares it with `dest`:
+If `dest` exists and the target has no record of its URL, the task downloads the file once, and
+compares it with `dest`:
 
 - If both are the same, the task reports no change.
 - If they differ, the task replaces `dest`. It keeps a non-empty old file as `DEST.~1~`.
 - If the server is down, a non-empty `dest` stays, and the next apply tries again.
-
-Without a checksum, the task fails and keeps the old file if the server sends
-[an empty file](../warnings.md#empty_download) or [a login
-page](../warnings.md#download_is_web_page).
 
 ## Download on the target or through the controller
 
@@ -56,25 +49,19 @@ the filters `urlencode | replace('/', '%2F')`.
 
 ## HTTP redirects and compressed downloads
 
-The task follows redirects much as `curl -L` does, with the user agent `preflight`. Only the
-statuses 200 and 203 deliver a file. If a redirect leads to another host, port or scheme, your
-headers and credentials are never sent there.
+The task follows redirects much as `curl -L` does, with the user agent `preflight`. If a redirect
+leads to another host, port or scheme, your headers and credentials are never sent there.
 
 Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 
 If the server compresses the file with gzip, the task [usually decompresses
 it](../special-cases.md#compressed-downloads).
 
-## Wait for a busy server
-
-If the server answers with the status 429 or 503 and the header `Retry-After`, the task waits that
-long, and tries again. If the waits would add up to more than `timeout`, the task fails at once.
-
 ## Resume an interrupted download
 
 An interrupted download resumes only if the task has a `checksum`. The task keeps trying as long as
 each attempt brings more data. If the task gives up and has `via: target`, the next run can continue
-the download. If the file does not fit on the disk, the task fails and removes the partial data.
+the download.
 """
 
 from __future__ import annotations

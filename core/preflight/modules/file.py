@@ -14,9 +14,7 @@ of these params, an existing file keeps its content, and a missing file is creat
 
 ## Upload a file from the controller
 
-The old file stays in place until the new file is complete. [Copy folders and large
-files](../transfers.md) explains how uploads resume, what happens if the source changes during an
-apply, and how a colleague's newer version of a Git-ignored file is protected.
+An upload works as described in [Copy folders and large files](../transfers.md).
 
 ## Set a file's permissions and owner
 
@@ -29,9 +27,6 @@ secrets.
 
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
 [makes its copy executable](sync.md#permissions-of-synced-files) too, unless the task has a `mode`.
-
-A new file [in an account's home folder](directory.md#who-owns-new-folders-and-their-parents)
-belongs to that account.
 
 ## Write symbolic modes as for chmod
 

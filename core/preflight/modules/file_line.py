@@ -16,19 +16,16 @@ r"""Adds, replaces or removes a line or a block in a file, and keeps the rest.
 
 `line` is the line that you want in the file. `like` or `regex` finds the old line to replace. If
 nothing matches, the new line is added at the end of the file, or at the position that you give with
-`after` or `before`. SSH's configuration and a Raspberry Pi's `config.txt` have
-[their own rule](#edit-one-section-of-an-ini-file-or-sshd_config). Comparisons ignore the whitespace
-around a line, and a replaced line keeps its indentation. A Raspberry Pi reads only one line of
-`cmdline.txt`, so a task that would add a second one fails.
+`after` or `before`. SSH's configuration and a Raspberry Pi's `config.txt` have [their own
+rule](#edit-one-section-of-an-ini-file-or-sshd_config). Comparisons ignore the whitespace around a
+line, and a replaced line keeps its indentation.
 
 ## Which line is replaced if several match
 
-If several lines match, the last one is replaced, unless you set `match`. `like` replaces a line
-that is commented out with `#` or `;` only if it finds no other line.
+`like` replaces a line that is commented out with `#` or `;` only if it finds no other line.
 
 Sometimes the new line does not match the pattern, as with `like: port=*` and `line: listen=80`. In
-that case the task replaces all `port=` lines at once, except those that are commented out. If it
-replaced only one line, each later run would find another line to replace.
+that case the task replaces all `port=` lines at once, except those that are commented out.
 
 With `after` or `before`, the task [first looks for the old line near that
 position](../special-cases.md#where-file_line-looks-for-the-old-line-near-an-anchor).
@@ -84,9 +81,7 @@ would still use another value, for example from an included file, the task
 ## Insert a block of several lines
 
 The task writes a `block` between two marker lines. `{mark}` becomes `BEGIN` in the first marker
-line, and `END` in the second. Give each block in a file its own `marker`. The task fails if markers
-are unpaired or repeated, or if it would
-[erase another task's block](../warnings.md#shared_block_marker) that has the default marker too.
+line, and `END` in the second. Give each block in a file its own `marker`.
 
 ## Search and replace with a regular expression
 
@@ -94,26 +89,22 @@ Write patterns in single quotes, so that YAML keeps their backslashes. A search 
 seconds, or to one second per MiB if the file is larger than 2 MiB.
 
 `replace` works like `sed -E 's/regex/replace/g'`. `^` and `$` match at each line, and `\\` inserts
-a backslash. `\1` is the first group, even if a digit follows it. Groups work only in `replace`, so
-`\1` in `line` is refused. Unlike in sed:
+a backslash. `\1` is the first group, even if a digit follows it. Unlike in sed:
 
 - `&` is plain text, and `\g<0>` is the whole match.
 - A match can span lines, because `\s` and `[^…]` match a line break. The task fails if that would
   replace text on a later line, unless the pattern begins and ends with plain text. To allow it,
   write `\n` or `(?s)` in the pattern.
-- A replacement is refused if every run would change the file again, as with `regex: a` and
-  `replace: aa`.
 
 ## Edit one file in a loop
 
-Neighbouring items of a loop that edit the same file share one read and one write. Each item has its
-own result and diff, and an item that fails does not stop the others. Each item is written
-separately if it has `validate`, if the task has `retries`, or if the file is sshd's configuration.
+Neighbouring items of a loop that edit the same file share one read and one write. Each item is
+written separately if it has `validate`, if the task has `retries`, or if the file is sshd's
+configuration.
 
 ## File size, line endings and encoding
 
-The file is limited to 8 MiB, before and after the edit. In a loop, and for a file above 64 KiB,
-the diff has only the part that changes.
+The file is limited to 8 MiB, before and after the edit.
 
 The file keeps its line endings and its encoding, which is UTF-8, or UTF-16 with a BOM. Bytes in any
 other encoding are left alone, and the task refuses to add non-ASCII text to such a file. A file

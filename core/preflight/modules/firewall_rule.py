@@ -5,8 +5,6 @@
   firewall_rule: {name: SSH, ports: 22, remote_addresses: 192.0.2.0/24}
 ```
 
-To allow all incoming traffic, you must write `ports: any`.
-
 ## Firewall rules on Linux
 
 The task describes the whole rule, so if you remove a param from the task, that setting of the rule
@@ -36,9 +34,9 @@ later. A rule cannot have both `ports` and `remote_ports`.
 ## Firewall rules on Windows
 
 If the rule exists, the task enables it and sets its `action`. If you leave out any other param, the
-rule keeps its current value for that setting. The defaults in the table of params therefore apply
-only to new rules. To clear `program`, remove the rule and create it again. If you change the
-protocol of an ICMP rule, the rule is briefly disabled, and loses its ICMP types.
+rule keeps its current value for that setting. To clear `program`, remove the rule and create it
+again. If you change the protocol of an ICMP rule, the rule is briefly disabled, and loses its ICMP
+types.
 
 Several rules can have [the same
 name](../special-cases.md#firewall_rule-with-several-rules-of-one-name-on-windows).

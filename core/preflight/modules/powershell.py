@@ -9,9 +9,7 @@
 
 The script runs on every apply, unless `check_script`, `check_file` or `creates` shows that it is
 not needed. If the script runs external programs, such as an `.exe`, the task also fails if the last
-of these programs fails. To ignore that program's exit code, end the script with `exit 0`. A failed
-task reports the PowerShell error that ends stderr, and its line, even if that error was harmless.
-Otherwise it reports the likely cause, [as `shell` does](shell.md#find-out-why-a-command-failed).
+of these programs fails. To ignore that program's exit code, end the script with `exit 0`.
 
 The script stops, and the task fails, at the first PowerShell command that fails. Where an error is
 expected, add `-ErrorAction SilentlyContinue` to that command, or set `stop_on_error: false`. What a

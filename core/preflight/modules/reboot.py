@@ -19,12 +19,9 @@ restart the target yourself.
 
 ## Detect whether Linux needs a reboot
 
-With `if_needed`, the task [looks for signs of a pending
-reboot](../special-cases.md#how-reboot-detects-whether-linux-needs-a-restart), such as
-Debian's file `reboot-required`.
-
-If the system has no way to tell whether it needs a restart, the task is skipped, and says why. If
-`needs-restarting` or dnf reports an error, the task fails.
+With `if_needed`, the task looks for Debian's file `reboot-required`, and asks `needs-restarting` or
+dnf. On a Debian system that does not create that file, the task may look for a newer kernel in
+`/boot` instead.
 
 ## Reboot Windows after updates
 
@@ -126,7 +123,7 @@ exit 0
 
 class RebootParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     condition: Literal["always", "if_needed"] = "if_needed"
-    """When to restart. `if_needed` restarts only if the operating system asks for a restart."""
+    """When to restart."""
     timeout: RebootTimeout = "5m"
     """How long the target may take to shut down and come back. On Windows, the default is `30m`."""
 

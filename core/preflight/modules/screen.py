@@ -17,8 +17,7 @@ The task always fails on a blank screen. A screen counts as blank if it shows a 
 from a thin border and the mouse pointer.
 
 A browser's error page is not blank, but it is nearly empty. To detect an error page, use
-`min_content: 5%` if your own page or video fills the screen. An error page covers a larger share of
-a small screen: Firefox's error page reaches 7% at 800x480. With Firefox, or on a small or scaled
+`min_content: 5%` if your own page or video fills the screen. With Firefox, or on a small or scaled
 screen, use `min_content: 10%`.
 
 A page with only a logo or one line of text also stays below these percentages, so test such a page
@@ -63,8 +62,6 @@ capture fails, the task fails too, and the target's health is reported as unknow
 
 Outside a kiosk's `screen_hours`, the task can
 [wake the screen](../../guides/opening-hours.md#apply-changes-or-take-screenshots-at-night).
-
-A passing check usually transfers one frame, or four with `motion`.
 """
 
 from __future__ import annotations

@@ -16,12 +16,11 @@ changes nothing, and reports `ok`.
 ## Services on Linux: systemd
 
 A service that the task starts must still be running one second later. Otherwise the task fails and
-shows the unit's journal. The task also fails if systemd skips the unit because a `Condition…=` line
-is not met. A unit in systemd's state `failed` counts as stopped.
+shows the unit's journal. A unit in systemd's state `failed` counts as stopped.
 
 `disabled` *masks* the unit, so that nothing can start it. To undo that, apply another
-`startup_type`. A unit of your own in `/etc/systemd/system` is [only
-disabled](../special-cases.md#disabled-systemd-units).
+`startup_type`. A unit of your own in `/etc/systemd/system`, or an instance of it, is only disabled,
+because the mask would replace its file.
 
 - `restarted` runs a `oneshot` unit until it exits, and fails if the unit fails.
 - With `user`, the task still needs root privileges. The account must be logged in, or

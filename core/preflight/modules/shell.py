@@ -50,8 +50,7 @@ task's `args`:
 ```
 
 A shell such as Bash or Zsh gets the option `-e`, so that it stops at the first command that fails.
-If the program is not installed, the task fails. `#!/usr/bin/env -S` works on every machine, and
-expands `${NAME}`.
+`#!/usr/bin/env -S` works on every machine, and expands `${NAME}`.
 
 The script is stored in [a private temporary
 file](../special-cases.md#the-file-of-a-script-with-a--line), so it can start itself
@@ -62,23 +61,14 @@ in `env`. To let a Python script import modules from `working_dir`, set `env: {P
 
 ## Find out why a command failed
 
-The task's error begins with one line of the command's output, which is the likely cause:
-
-```text
-main.c:2:3: error: 'x' undeclared (first use in this function) (gcc ended with exit code 1)
-```
-
-preflight picks that line by its words, and can pick an earlier error that the command tolerated.
-Therefore also read the last lines of output, which follow the error.
-
-In the quoted line, a value that looks like a credential is hidden, as in `password=******`,
-`Bearer ******` or `curl -u ******`. The command's output keeps that value unless it is a secret.
+The task's error begins with the line of output that is the likely cause. preflight picks that line
+by its words, and can pick an earlier error that the command tolerated. Therefore also read the last
+lines of output, which follow the error.
 
 ## Run a command again after it has failed
 
 A command that fails or is interrupted may leave a half-written file at its `creates` path. For that
-reason, and unlike in Ansible, the next run repeats the command even though the path exists. Once
-the command has succeeded, the task again skips it if the path exists.
+reason, and unlike in Ansible, the next run repeats the command even though the path exists.
 
 The machine marks the path as unfinished in a
 [tracking file](../runs.md#where-the-tracking-files-are-stored-on-a-machine), so a colleague's run
@@ -91,7 +81,7 @@ A command that restarts the machine can look interrupted, and would then run aga
 param `unless` for such a command, instead of `creates`.
 
 A failure that `ignore_errors` or `failed_when` accepts counts as a success, so the next run trusts
-the path. If a command succeeds without creating its path, the task stays pending in `status`.
+the path.
 
 ## Keep a background process running
 

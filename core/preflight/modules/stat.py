@@ -9,16 +9,13 @@
   file_line: {path: /etc/player.conf, line: trial=yes}
 ```
 
-The task changes nothing, so it also runs in a dry run and needs no approval in a review. A dry run
-sees the path without the changes that earlier tasks would make.
+The task changes nothing, so it also runs in a dry run and needs no approval in a review.
 
 ## Fields of a stat result
 
 You can read a field as `licence.exists` or, as in Ansible, `licence.stat.exists`. Unlike in
 Ansible, links are followed: the fields describe the link's destination, and only `islnk` describes
-the link itself. If the task [cannot
-tell](../limits.md#when-preflight-cannot-tell-whether-a-file-exists) whether the path exists, it
-fails.
+the link itself.
 
 | field | contents |
 | --- | --- |

@@ -9,9 +9,8 @@
     delete: true
 ```
 
-`dest` receives the contents of the source, not the folder itself.
-[Folders and large files](../transfers.md) explains deletion, excludes and resuming. A check shows
-[the changed lines](../transfers.md#see-the-changed-lines-of-synced-text-files) of small text files.
+`dest` receives the contents of the source, not the folder itself. [Folders and large
+files](../transfers.md) explains deletion, excludes and resuming.
 
 ## Permissions of synced files
 

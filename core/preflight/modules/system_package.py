@@ -27,8 +27,7 @@ and the package stays on hold.
 ## Review which packages will change
 
 The diff lists everything that the package manager would install, upgrade or remove, including
-dependencies. The task never removes a package that its diff did not list. If a removal would also
-take a manually installed package with it, the task fails until you list that package as `absent`.
+dependencies. The task never removes a package that its diff did not list.
 
 In a [review](../../guides/review.md), you approve the packages that you named, and every removal.
 You do not approve their dependencies, so the apply may install or upgrade dependencies that the

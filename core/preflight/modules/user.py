@@ -9,9 +9,8 @@ r"""Creates, changes or removes an account.
 
 ## Set or lock an account's password
 
-`password` takes the password itself, not a hash as in Ansible. The task fails if the value is a
-password hash, is empty, or is just `!` or `*`. To set a hash, or to lock the password with `!`, use
-`password_hash`.
+`password` takes the password itself, not a hash as in Ansible. To set a hash, or to lock the
+password with `!`, use `password_hash`.
 
 Neither param ever appears in a script or on a command line of the target.
 
@@ -40,8 +39,7 @@ password. If the account's current password is different, Windows counts that at
 login.
 
 For an enabled account, the task also creates the profile folder, `C:\Users\NAME`. Put the `user`
-task before any task that writes to that folder. If another task creates that folder first, Windows
-puts the profile elsewhere.
+task before any task that writes to that folder.
 """
 
 from __future__ import annotations

@@ -71,7 +71,7 @@ class Warn(WarningName):
 
     HOST_NAMED_LIKE_GROUP = Declared("host_named_like_group", Default.ERROR, Topic.PROJECT)
     """A host and a group have the same name, such as `lobby`, so `-t lobby` would select the whole
-    group. If `-t` does not contain the name, preflight only warns.
+    group.
 
     **Fix:** Rename the host or the group, or select the host with `-t host:lobby`.
     """
@@ -87,15 +87,12 @@ class Warn(WarningName):
     r"""A task gets a wrong result from a value that does not mean what it appears to mean:
 
     - In `colour: #ff0000`, the `#` starts a YAML comment, so the value is empty, and the task
-      prints it. A fallback or a test, as in `proxy or 'none'`, makes that only a warning.
+      prints it.
     - Curly quotes around a value become part of the value.
     - In a spreadsheet's column of yes and no, `nein` (German for "no") stays a string, which
       `when: sound` treats as true.
 
     **Fix:** Put the value in straight quotes. In a spreadsheet, write `true` and `false`.
-
-    preflight only warns if no selected task reads the value, if several words follow the `#`, and
-    in all other cases.
 
     In a role's `defaults/` or `vars/`, [a backslash inside `{{ }}` is an ordinary
     character](actions.md#what-a-roles-mainyml-can-contain), so `'C:\\temp'` and `join('\n')` cause
@@ -126,8 +123,6 @@ class Warn(WarningName):
     column as an ordinary variable, and does not log in with it.
 
     **Fix:** Put the values in a column named `address` or `username`.
-
-    A playbook that reads the column gets no warning, but `inventory list` still warns.
     """
 
     VARS_FILE_IGNORED = Declared("vars_file_ignored", Default.ERROR, Topic.PROJECT)
@@ -139,8 +134,7 @@ class Warn(WarningName):
     set `vars_dir` to the folder's parent.
 
     A [typo](#unused_override) in the name, such as `lobyy.yml`, is an error if `lobby` is selected
-    and has no file. preflight only warns if the file has no values of its own, or a name such as
-    `lobby.yml.off`.
+    and has no file.
 
     You also get this error if an action's `defaults/main.yml` or `vars/main.yml` is not a valid map
     of variables. Correct or rename that file.
@@ -171,9 +165,6 @@ class Warn(WarningName):
     is always true, because it tests the whole result instead of a field.
 
     **Fix:** Compare with a value that can occur, or test a field, as in `when: result.changed`.
-
-    A harmless test only causes a warning, such as a branch for `freebsd` or `pacman`, or
-    `result and result.changed`.
     """
 
     HIDDEN_VARIABLE = Declared("hidden_variable", Default.ERROR, Topic.PLAYBOOKS)
@@ -189,8 +180,7 @@ class Warn(WarningName):
 
     - An input's default hides any other variable of the same name.
     - A loop's `item` or `index` hides your variable of that name.
-    - The inventory has `Volume`, but the tasks read only `volume`. preflight does not compare the
-      keys of a map.
+    - The inventory has `Volume`, but the tasks read only `volume`.
     - A playbook's `vars` hide a host's own value. Move such defaults to `preflight.yml`.
     """
 
@@ -207,8 +197,7 @@ class Warn(WarningName):
 
     JOINED_OVERRIDES = Declared("joined_overrides", Default.ERROR, Topic.PLAYBOOKS)
     """Unlike in Ansible, each `-e` sets one variable, so `-e "port=9090 workers=4"` would set
-    `port` to `9090 workers=4`. A value with other words, such as `quiet splash console=tty1`, only
-    causes a warning.
+    `port` to `9090 workers=4`.
 
     **Fix:** Write `-e port=9090 -e workers=4`.
     """
@@ -225,9 +214,6 @@ class Warn(WarningName):
 
     **Fix:** Put Windows paths in single quotes: `'C:\temp'`. If you do mean a tab, [ignore the
     warning](#ignore-a-warning).
-
-    A variable that no selected task reads only causes a warning, and so do whole lines that begin
-    with a label, such as `"x:\tleft\n"`.
     """
 
     MISSING_SOURCE = Declared("missing_source", Default.WARN, Topic.PLAYBOOKS)
@@ -239,9 +225,8 @@ class Warn(WarningName):
     **Fix:** Add the file, or correct its name.
 
     Any other missing source fails `validate`, if the task has no condition or your variables make
-    its condition true for all machines. A loop item that may fail, or a project without machines,
-    may get only the warning. If the condition depends on a fact or a registered result, only
-    `check` can detect the missing file.
+    its condition true for all machines. If the condition depends on a fact or a registered result,
+    only `check` can detect the missing file.
     """
 
     NOTHING_TO_DO = Declared("nothing_to_do", Default.WARN, Topic.PLAYBOOKS)
@@ -281,20 +266,16 @@ class Warn(WarningName):
     inventory.
 
     **Fix:** Correct the name, or add the group to the inventory, even if the group is empty.
-
-    A name that is no [typo](#unused_override) of a group only causes a warning.
     """
 
     UNUSED_OVERRIDE = Declared("unused_override", Default.ERROR, Topic.PLAYBOOKS)
     """You passed a variable that no task reads, and its name is a typo of one that a task does
-    read, for example `-e volme=3` or `-e player.volme=3`. A new key of a map that a template uses
-    whole, as in `player | tojson`, only causes a warning.
+    read, for example `-e volme=3` or `-e player.volme=3`.
 
     **Fix:** Correct the name.
 
     A *typo* differs from a name only in letter case or separators, or by one added, dropped,
-    changed or swapped letter in a word of five or more letters. `db_port` next to `db_host`,
-    `hall_b` next to `hall_a`, and `pi5` next to `pi4` are no typos, and cause at most a warning.
+    changed or swapped letter in a word of five or more letters.
 
     `-e` also refuses JSON. Write a list as `-e 'urls={{ ["a", "b"] }}'`.
     """
@@ -368,10 +349,6 @@ class Warn(WarningName):
     `content: password=secret:db` would be written literally.
 
     **Fix:** Write `password={{ secret('db') }}`.
-
-    You get only a warning for text that resembles a reference, such as `client_secret: db`, for a
-    message that mentions one, such as `echo "using secret:db"`, and for a variable that no selected
-    task reads.
     """
 
     SECRET_UNREADABLE = Declared("secret_unreadable", Default.WARN, Topic.SECRETS)
@@ -570,8 +547,7 @@ class Warn(WarningName):
     name, apply once with `--ignore-warning other_machine`.
 
     Before it refuses, preflight logs in to the other host, without asking for a password. To tell
-    the two apart, even a `check` may briefly put a mark into this machine's identity file. A run
-    with `--cluster` makes no second login.
+    the two apart, even a `check` may briefly put a mark into this machine's identity file.
     """
 
     OWNER_NOT_KEPT = Declared("owner_not_kept", Default.GUARD, Topic.RUNS)
@@ -788,16 +764,13 @@ class Warn(WarningName):
 
     FOLDER_NOT_SEARCHABLE = Declared("folder_not_searchable", Default.ERROR, Topic.FILES)
     """A `directory` task has a mode that is meant for files, such as `"0644"`, so only root could
-    open the folder's files. You get only a warning for a mode that works for the owner, such as
-    `"0744"`, and for a private mode such as `"0600"` if the folder belongs to root.
+    open the folder's files.
 
     **Fix:** Write a mode for folders, such as `"0755"`.
     """
 
     GROUP_WRITTEN_AS_TEXT = Declared("group_written_as_text", Default.ERROR, Topic.FILES)
-    r"""`file_line` has `replace: "$1=2"`, which would write the literal characters `$1`. You get
-    only a warning for a `$1` in `line`, if the matched text contains `$1` itself, if `replace` also
-    uses `\1`, or if `regex` has a `|` and `replace` does not begin with `$1`.
+    r"""`file_line` has `replace: "$1=2"`, which would write the literal characters `$1`.
 
     **Fix:** To insert the first group of `regex`, write `\1`.
     """
@@ -826,8 +799,6 @@ class Warn(WarningName):
 
     **Fix:** Configure the program that writes the file, or remove the link first. For DNS servers,
     follow the message.
-
-    A path outside `/etc`, such as that of a log, only gets a warning.
     """
 
     LITERAL_WILDCARD = Declared("literal_wildcard", Default.ERROR, Topic.FILES)
@@ -857,16 +828,13 @@ class Warn(WarningName):
 
     MATCH_SPANS_LINES = Declared("match_spans_lines", Default.GUARD, Topic.FILES)
     r"""A `regex` such as `^volume=\s*\S*` would replace text on the next line too, because [a match
-    can span lines](modules/file_line.md#search-and-replace-with-a-regular-expression). You get only
-    a warning if the match only joins two lines, or if the pattern begins and ends with plain text,
-    as `<a>[^<]*</a>` does.
+    can span lines](modules/file_line.md#search-and-replace-with-a-regular-expression).
 
     **Fix:** Write `[ \t]` instead of `\s`, and add `\n` to each `[^…]`.
     """
 
     MIXED_ENCODING = Declared("mixed_encoding", Default.ERROR, Topic.FILES)
     """`file_line` would add non-ASCII text, such as `title=Führung`, to a file that is not in
-    UTF-8. You get only a warning if the task adds no such text, or if the file is mostly valid
     UTF-8.
 
     **Fix:** Convert the file to UTF-8.
@@ -966,8 +934,8 @@ class Warn(WarningName):
     APPS_REMOVED_FOR_ONE_ACCOUNT = Declared(
         "apps_removed_for_one_account", Default.WARN, Topic.SYSTEM
     )
-    """This version of Windows lets `remove_appx_packages` remove apps only for the account that
-    runs the task.
+    """Windows 10 LTSB 2016 or Server 2016 lets `remove_appx_packages` remove apps only for the
+    account that runs the task.
 
     **Fix:** For another account, use `scope: current_user` with `become`.
     """
@@ -981,8 +949,7 @@ class Warn(WarningName):
 
     BACKGROUND_PROCESS_KILLED = Declared("background_process_killed", Default.ERROR, Topic.SYSTEM)
     """A command such as `player &` started a background process that held the task's output, so
-    the process was killed when the command exited. You get only a warning for a shell that was
-    waiting.
+    the process was killed when the command exited.
 
     **Fix:** [Redirect both output streams](modules/shell.md#keep-a-background-process-running), as
     in `player >player.log 2>&1 &`, or run the program as a service.
@@ -990,8 +957,7 @@ class Warn(WarningName):
 
     CONDITION_NOT_EVALUATED = Declared("condition_not_evaluated", Default.ERROR, Topic.SYSTEM)
     """`assert` was given a variable whose value is a condition, such as `"free > 10"`. The task
-    fails, because that string would always count as true. For a command's output, you get only a
-    warning.
+    fails, because that string would always count as true.
 
     **Fix:** Write the condition directly in the param `that`.
     """
@@ -1050,9 +1016,6 @@ class Warn(WarningName):
 
     **Fix:** First add the new key, then set the host's `private_key` to it, and only then remove
     the old key.
-
-    You get only a warning if the task has another `path`, and the account's usual key file has the
-    key too.
     """
 
     NEEDS_FIRST_SIGN_IN = Declared("needs_first_sign_in", Default.WARN, Topic.SYSTEM)
@@ -1357,7 +1320,7 @@ class Warn(WarningName):
     playbook deploys your app, omit all three inputs.
 
     There is no error if the playbook also runs a `linux-app` with a `command` on that machine, even
-    if the app has no window. If the value depends on facts, only a run finds the mistake. preflight
+    if the app has no window. preflight
     does not check a value that comes from a registered result.
     """
 
@@ -1382,7 +1345,7 @@ class Warn(WarningName):
 
     KIOSK_OUTPUT_MISSING = Declared("kiosk_output_missing", Default.WARN, Topic.APPS)
     """The machine does not offer the `sound_output` or `resolution` that you set for the kiosk, so
-    the kiosk uses a different output or resolution. There is no warning while the screen is off.
+    the kiosk uses a different output or resolution.
 
     **Fix:** Choose a value from the list in the message, or check the cable.
     """
@@ -1395,7 +1358,7 @@ class Warn(WarningName):
     **Fix:** Set the kiosk's input `url`, `rotate`, `hide_pointer` or `username` instead. If other
     machines need the action, limit it to those machines with a `when`.
 
-    If a `when` depends on facts, only a run finds the mistake. preflight does not check a task
+    preflight does not check a task
     whose `when` reads a registered result.
     """
 

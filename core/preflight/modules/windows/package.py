@@ -15,9 +15,6 @@ To find `product_id`, install the program by hand on one PC, and run
 
 If the installer exits with 3010 or 1641, the target needs a [reboot](reboot.md).
 
-Exit code 1638 means that another version is installed, and normally fails the task. When the task
-updates a product from an MSI, it installs the MSI over the other version instead.
-
 An MSI installs silently. For an EXE, pass the `args` that make it silent. If a new build of an MSI
 has a different product code, put the new code in `product_id`. On Linux, use
 [system_package](system_package.md).

@@ -9,11 +9,6 @@
 Apps that Windows marks as not removable are skipped. If any other app cannot be removed, the task
 removes the remaining apps, and then fails and reports the app that it could not remove. Use
 `ignore_errors` to continue anyway.
-
-## Remove apps on Windows 10 LTSB 2016 and Server 2016
-
-These versions of Windows can remove an installed app only for the account that runs the task. For
-another account, use `scope: current_user` with `become`.
 """
 
 from __future__ import annotations

@@ -31,8 +31,7 @@ definition:
 ```
 
 Stopping a scheduled task kills the program and its child processes, without asking them to save
-their work. If the scheduled task runs as an ordinary account, it can start only while that account
-is logged in. `restarted_if_running` does not start a program that is stopped.
+their work. `restarted_if_running` does not start a program that is stopped.
 
 A scheduled task counts as running only while the program in `execute` runs. If a program has a
 window and must keep running, deploy it as an [app](../apps.md).

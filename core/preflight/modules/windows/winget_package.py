@@ -97,8 +97,7 @@ class WingetPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     args: list[Scalar] = []
     """Additional arguments for winget."""
     scope: Literal["machine", "user"] = "machine"
-    """Installs for all accounts, or for one user. If the package does not offer the scope that you
-    ask for, you get a warning, and the package may be installed for the login account only."""
+    """Installs for all accounts, or for one user."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the package."""
 
