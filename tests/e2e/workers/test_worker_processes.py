@@ -97,6 +97,7 @@ def test_record_matches_a_single_process_run(tmp_path: Path) -> None:
         in_order = [event for event in events if event["type"] not in BY_THE_CLOCK]
         observed.append((by_target(in_order), plugin_activity(events)))
         shutil.rmtree(tmp_path / "made")
+        shutil.rmtree(tmp_path / "home/.cache")  # a plugin with a cached handshake starts later
     assert observed[0] == observed[1]
 
 
