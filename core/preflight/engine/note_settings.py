@@ -128,6 +128,7 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         has_edits=checkout.has_edits,
         first_edit=checkout.first_edit,
         editor=checkout.editor,
+        owner=checkout.owner,
         committed_at=checkout.committed_at,
         authorship=checkout.authorship,
         twins=checkout.twins.get(checkout.authorship, 0),

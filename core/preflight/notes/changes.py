@@ -69,6 +69,7 @@ class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
     files_at: int = 0  # since 0.18.0, like the next fields; see Checkout
     variant: str = ""
     twins: int = 0
+    owner: str = ""
     may_have_extra_vars: bool = True  # from `-e`, which earlier releases did not note
     has_ended: bool = (
         False  # a run that has logged in meanwhile thus sees that the file was written
@@ -79,6 +80,11 @@ class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
         if any(note.has_edits or note.may_have_extra_vars for note in (self, other)):
             return False
         return bool(self.commit) and self.commit == other.commit
+
+    def is_by_same_person(self, other: ChangeNote) -> bool:
+        """Compare the user names, and also the Git addresses if both are known."""
+        are_owners_known = bool(self.owner and other.owner)
+        return self.user == other.user and (self.owner == other.owner or not are_owners_known)
 
     def summary(self) -> LastChange:
         return LastChange(
@@ -361,8 +367,10 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
     if settings.is_bundle:
         return _warning_for_bundle(notes, checkout)
     others = [note for note in notes if note.run not in settings.own_runs]
-    # The user counts too, so that one's own work stops nothing once its record has been removed.
-    colleagues = [n for n in _of_playbook(others, settings) if n.user != settings.note.user]
+    # The person counts too, so that one's own work stops nothing once its record has been removed.
+    colleagues = [
+        note for note in _of_playbook(others, settings) if not note.is_by_same_person(settings.note)
+    ]
     if newer := _newest_lacking(others, checkout) or _missed(colleagues, checkout):
         user = newer.user or "somebody"
         return Warn.NEWER_COMMIT.saying(

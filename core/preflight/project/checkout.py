@@ -38,7 +38,8 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
     has_edits: bool = False
     first_edit: str = ""  # the path of one edited file that the run reads
     editor: str = ""  # stands for the address with which the edits would be committed
-    last_commits: dict[str, int] = {}  # the time of each such author's newest commit in the history
+    owner: str = ""  # stands for the address that the user has given Git, if any
+    last_commits: dict[str, int] = {}  # the time of each editor's newest commit in the history
     committed_at: int = 0  # in Unix time
     authorship: str = ""  # stands for the commit's author and their date, which a rebase keeps
     authorships: frozenset[str] = frozenset()  # of the whole history; a shallow clone knows none
@@ -147,6 +148,7 @@ def read_checkout(
         has_edits=edits != [],
         first_edit=first_edit,
         editor=first_edit and _editor(project),
+        owner=_owner(project),
         last_commits={_digest(address): at for address, at in last_commits.items()},
         committed_at=committed_at,
         authorship=authorships[0],
@@ -201,8 +203,17 @@ def find_edit(
     return next((Edit(path, _editor(project)) for path in edits), None)
 
 
-def _editor(project: Path) -> str:
-    identity = _git(project, "var", "GIT_AUTHOR_IDENT") or ""  # Name <address> time zone
+def _owner(project: Path) -> str:
+    """Return what tells apart people with the same user name, or an empty string.
+
+    An address that Git has guessed from the host name does not count, nor does that of a CI job.
+    Either may differ in each job, which would then take its predecessor for a colleague.
+    """
+    return "" if os.environ.get("CI") else _editor(project, "-c", "user.useConfigOnly=true")
+
+
+def _editor(project: Path, *options: str) -> str:
+    identity = _git(project, *options, "var", "GIT_AUTHOR_IDENT") or ""  # Name <address> time zone
     address = identity.partition("<")[2].partition(">")[0].lower()
     return address and _digest(address)
 

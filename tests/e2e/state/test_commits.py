@@ -29,7 +29,7 @@ class Clone(Site):
 
     def __init__(self, folder):
         self.folder, self.machines = folder, folder.parent / "machines"
-        self.user = getpass.getuser()
+        self.user, self.variables = getpass.getuser(), {}
 
     def git(self, *args):
         date = f"{1_700_000_000 + 86400 * next(_DAYS)} +0000"
@@ -56,7 +56,7 @@ class Clone(Site):
 
     def run(self, *args, code=0):
         state = str(self.machines / "state")
-        env = environment(self.machines, XDG_STATE_HOME=state, LOGNAME=self.user)
+        env = environment(self.machines, XDG_STATE_HOME=state, LOGNAME=self.user, **self.variables)
         outcome = preflight(self.folder, *args, env=env)
         assert code in (None, outcome.code), outcome.out + outcome.err
         return outcome.out + outcome.err
@@ -164,6 +164,30 @@ def test_a_colleagues_uncommitted_edits_are_not_undone(team):
     assert "with uncommitted edits (such as site.yml): pull them first" in output
     assert "Left alone: " in output
     assert laptop.pages() == ["draft", "draft"]
+
+
+@pytest.mark.parametrize(
+    ("address", "variables", "is_colleague"),
+    [
+        ("ben@example.org", {}, True),
+        ("Anna@example.org", {}, False),
+        ("ben@example.org", {"CI": "true"}, False),
+        ("", {"EMAIL": "root@runner-7.example.org"}, False),  # as if Git had guessed it
+    ],
+)
+def test_git_address_tells_apart_people_with_one_user_name(team, address, variables, is_colleague):
+    office, laptop, _ = team()
+    laptop.git("pull")
+    for clone, email in ((office, "anna@example.org"), (laptop, address)):
+        clone.git("config", "user.name", "Somebody")
+        if email:
+            clone.git("config", "user.email", email)
+    office.write("site.yml", (office.folder / "site.yml").read_text().replace('"two"', '"draft"'))
+    office.apply()
+    laptop.variables = variables
+    output = laptop.run("apply", "site.yml", code=1 if is_colleague else 0)
+    assert ("with uncommitted edits" in output) == is_colleague
+    assert laptop.pages() == ["draft" if is_colleague else "two"] * 2
 
 
 @pytest.mark.tier("full", flags=[])
