@@ -10,7 +10,9 @@
 ```
 
 `dest` receives the contents of the source, not the folder itself. [Folders and large
-files](../transfers.md) explains deletion, excludes and resuming.
+files](../transfers.md) explains deletion, excludes and resuming. Relative
+[links](../transfers.md#links-hidden-macos-files-and-network-shares-as-sources) that stay inside
+`src` arrive as links.
 
 ## Permissions of synced files
 

@@ -74,11 +74,32 @@ def _walk(
         if is_folder and link:
             yield Found(name, None, link)
             continue
-        if entry.is_symlink() if is_folder else not stat.S_ISREG(status.st_mode):
-            raise unsupported_entry(entry.path, "link to a folder" if is_folder else "special file")
+        if is_folder and entry.is_symlink():
+            raise _unsupported_folder_link(entry.path, root, excludes)
+        if not (is_folder or stat.S_ISREG(status.st_mode)):
+            raise unsupported_entry(entry.path, "special file")
         yield Found(name, status, link)
         if is_folder:
             yield from _walk(root, f"{name}/", excludes, withheld, is_build=is_build)
+
+
+def _unsupported_folder_link(path: str, root: str, excludes: Excludes) -> ModuleError:
+    """Return the error for a link to a folder that cannot arrive as it is written."""
+    folder, real_root = Path(os.path.realpath(path)), os.path.realpath(root)
+    if not folder.is_relative_to(real_root):
+        return _link_to_uncopied_folder(path)
+    name = folder.relative_to(real_root).as_posix()
+    if name != "." and (excludes.covers(name) or excludes.match(name, is_folder=True)):
+        return _link_to_uncopied_folder(path)
+    relative = os.path.relpath(folder, os.path.realpath(os.path.dirname(path)))
+    problem = f"{path} is a link to a folder, written as {os.readlink(path)}"
+    rule = "sync copies only relative links that stay inside the source"
+    return ModuleError(f"{problem}, but {rule}: make it a link to {relative!r}")
+
+
+def _link_to_uncopied_folder(path: str) -> ModuleError:
+    problem = f"{path} is a link to a folder that sync does not copy"
+    return ModuleError(f"{problem}: replace it with a copy; or {ParamAdvice.REMOVE}")
 
 
 def _link_to_keep(path: str, name: str, excludes: Excludes) -> str:
@@ -179,7 +200,7 @@ def _drop_dangling_links(source: Tree) -> None:
     for name, entry in source.entries.items():
         if entry.link and source.follow(name, entry.link) is None:
             if entry.kind == "link":
-                raise unsupported_entry(source.path_of(name), "link to a folder")
+                raise _link_to_uncopied_folder(source.path_of(name))
             entry.link = ""
 
 

@@ -66,7 +66,7 @@ async def test_only_links_to_what_is_copied_stay_links(bench, src, dest, task):
 @pytest.mark.parametrize("to", ["drafts", "..", "/usr"])
 async def test_link_to_a_folder_that_is_not_copied_is_refused(bench, src, dest, task, to):
     link(src, {"folder": to})
-    with pytest.raises(ModuleError, match="link to a folder"):
+    with pytest.raises(ModuleError, match="link to a folder that sync does not copy"):
         await bench.apply("sync", **task, exclude=["drafts/"])
     assert not dest.exists()
 
