@@ -6,7 +6,8 @@
 ```
 
 On POSIX, the task redirects an existing link atomically, so the link is never missing. Unlike in
-Ansible, the link is created even if its destination does not exist.
+Ansible, the link is created even if its destination does not exist. The diff then says that the
+destination cannot be found.
 
 ## Symbolic links and junctions on Windows
 
@@ -28,7 +29,7 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
-from preflight.interfaces.module import Args, Requirements, TaskContext
+from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.base import Applied, Diff, PosixModule, changed
@@ -59,8 +60,11 @@ from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.transfers.links import PUT_LINKS
 from preflight.warnings import NamedWarning
 
+_NOT_FOUND = ", which cannot be found"
+
 # Reading a link's owner and group takes four processes, so that is done only ``with_owner``.
 _INSPECT = r"""
+if [ -e "$to" ]; then echo found; else echo; fi
 if [ -L "$link" ]; then
   echo link
   if [ -n "$with_owner" ]; then
@@ -121,6 +125,7 @@ class LinkState(msgspec.Struct, frozen=True):
 
     link: PathState
     to: str
+    has_destination: bool  # the task's destination, which may differ from ``to``
 
 
 def diff_link(params: SymlinkParams, kind: str, to: str) -> list[Change]:
@@ -130,9 +135,11 @@ def diff_link(params: SymlinkParams, kind: str, to: str) -> list[Change]:
         raise ModuleError(f"{path} and {params.to} are the same file: check 'to'", obstacle=path)
     replaceable = kind == "file" and not absent
     if kind not in ("link", "missing") and not (replaceable and params.force):
-        hint = "remove it with 'file' or 'directory'"
+        hint = "move it aside once, for example by running mv with 'preflight exec'"
         if replaceable:
             hint = "set force: true to replace it"
+        elif absent and kind in ("file", "directory"):
+            hint = f"to remove it, use the {kind!r} module instead"
         raise ModuleError(f"{path} is a {kind}, not a link: {hint}", obstacle=path)
     before = {"link": f"a link to {to}", "file": "a file"}.get(kind)
     after = None if absent else f"a link to {params.to}"
@@ -164,12 +171,12 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
         head, _, rest = result.stdout.partition(b"\0")
         path = params.path if result.exit_code else _sibling(params)
         folder = parse_path(path, msgspec.structs.replace(result, stdout=rest))
-        values = head.decode(errors="replace").removesuffix("\n").split("\n", 5)
-        kind, uid, gid, owner, group, to = padded(values, 6)
+        values = head.decode(errors="replace").removesuffix("\n").split("\n", 6)
+        found, kind, uid, gid, owner, group, to = padded(values, 7)
         link = msgspec.structs.replace(
             folder, kind=kind, uid=uid, gid=gid, owner=owner, group=group
         )
-        return LinkState(link, to)
+        return LinkState(link, to, has_destination=bool(found))
 
     def diff(self, params: SymlinkParams, state: LinkState) -> Diff:
         changes = diff_link(params, state.link.kind, state.to)
@@ -178,6 +185,24 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
             expect_creatable(params.path, state.link)
             expect_writable(params.path, state.link)
         return Diff(changes=changes, removes=[params.path] if state.link.kind == "file" else [])
+
+    def check_result(
+        self, params: SymlinkParams, state: LinkState, diff: Diff, ctx: TaskContext
+    ) -> CheckResult:
+        """Mention a missing destination, but only in the displayed diff, which no review hashes."""
+        check = super().check_result(params, state, diff, ctx)
+        if params.ensure == "absent" or state.has_destination or not diff.changes:
+            return check
+        if ctx.dry_run and state.link.missing_parents and (params.to or "").startswith("../"):
+            return check  # no path leads out of a folder that does not exist yet
+        note = f"{_NOT_FOUND} yet" if ctx.dry_run else _NOT_FOUND  # an earlier task may create it
+        shown = [
+            msgspec.structs.replace(change, after=f"{change.after}{note}")
+            if change.path == params.path
+            else change
+            for change in check.redacted or ()
+        ]
+        return msgspec.structs.replace(check, with_lines=shown)
 
     async def change(
         self, params: SymlinkParams, state: LinkState, _diff: Diff, ctx: TaskContext
@@ -197,7 +222,12 @@ put_links "${{link%/*}}" {quote(params.to or "")} "${{link##*/}}\""""
                 script += f" || exit\n{permissions.hand_over_script(state.link, name)}"
         error = f"cannot change {params.path}"
         after = await self.run_change(script, params, ctx, error=error, short=True)
-        return Applied(state=after, message=message)
+        if after is None or params.ensure == "absent":
+            return Applied(state=after, message=message)
+        message += "" if after.has_destination else _NOT_FOUND
+        # The check could not see past a missing parent, nor what an earlier item has created.
+        found = msgspec.structs.replace(state, has_destination=after.has_destination)
+        return Applied(state=after, found=found, message=message)
 
 
 def _sibling(params: SymlinkParams) -> str:

@@ -1,0 +1,63 @@
+"""A link to something that does not exist is created, and its diff says so."""
+
+import json
+import os
+
+import pytest
+
+from tests.support.site import Site
+
+NOT_FOUND = "which cannot be found"
+
+
+@pytest.fixture
+def site(tmp_path):
+    (tmp_path / "out/releases/2.0").mkdir(parents=True)
+    (tmp_path / "out/current").symlink_to("releases/2.0")
+    (tmp_path / "project").mkdir()
+    return Site(tmp_path / "project")
+
+
+def link(site, to, path="current"):
+    return {"symlink": {"path": f"{site.folder.parent}/out/{path}", "to": to}}
+
+
+def test_mistyped_release_is_reported_and_does_not_fail(site, tmp_path):
+    site.playbook(link(site, "releases/2.1"), link(site, "../releases/2.2", "new/next"))
+    assert f"+a link to releases/2.1, {NOT_FOUND} yet\n" in site.run("check", "site.yml")
+    output = site.apply()
+    assert f"+a link to releases/2.1, {NOT_FOUND}\n" in output
+    assert f"a link to ../releases/2.2, {NOT_FOUND}\n" in output
+    assert "warning" not in output
+    assert os.readlink(tmp_path / "out/current") == "releases/2.1"
+
+
+def test_destination_that_exists_or_that_an_earlier_change_creates_is_not_reported(site, tmp_path):
+    page = {"file": {"dest": f"{tmp_path}/out/releases/2.1/index.html", "content": "new"}}
+    links = link(site, "../releases/2.0", "new/old"), link(site, "/dev/null", "log")
+    site.playbook(*links)
+    assert NOT_FOUND not in site.run("check", "site.yml")
+    site.playbook(page, link(site, "releases/2.1"), *links)
+    assert NOT_FOUND not in site.apply("-v")
+
+
+def test_destination_that_an_earlier_item_links_is_not_reported_by_an_apply(site):
+    items = [{"path": "a", "to": "releases"}, {"path": "b", "to": "a"}, {"path": "c", "to": "x"}]
+    site.playbook(link(site, "{{ item.to }}", "{{ item.path }}") | {"for_each": items})
+    reported = [line for line in site.apply().splitlines() if NOT_FOUND in line]
+    assert reported
+    assert all("to x," in line for line in reported)
+
+
+def test_fingerprint_does_not_depend_on_the_destination(site, tmp_path):
+    def check():
+        events = map(json.loads, site.run("check", "site.yml", "--output", "json").splitlines())
+        (task,) = (event for event in events if event["type"] == "task_finished")
+        return NOT_FOUND in task["changes"][0]["after"], task["difference"]
+
+    site.playbook(link(site, "releases/2.1"))
+    is_reported, fingerprint = check()
+    assert is_reported
+    assert fingerprint
+    (tmp_path / "out/releases/2.1").mkdir()
+    assert check() == (False, fingerprint)
