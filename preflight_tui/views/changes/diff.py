@@ -10,6 +10,7 @@ from itertools import pairwise
 from msgspec.structs import replace
 
 from preflight.events import Change
+from preflight.events.masking import MASK
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain, plain_output
 
@@ -58,7 +59,8 @@ def diff_lines(changes: Sequence[Change], *, whole_digests: bool = False) -> lis
         if change.omitted:
             lines += [[(f"{change.omitted} more changes in {plain(change.path)}", "muted")], []]
             continue
-        lines.append([(plain(change.path), "bold"), (f"  {change_kind(change)}", "muted")])
+        kind = change_kind(change) + (": only a secret differs" if _is_masked_alike(change) else "")
+        lines.append([(plain(change.path), "bold"), (f"  {kind}", "muted")])
         for text in _hunks(change):
             style = _STYLES.get(text[:1], "")
             line = text.removesuffix(_NO_NEWLINE)
@@ -70,6 +72,11 @@ def diff_lines(changes: Sequence[Change], *, whole_digests: bool = False) -> lis
             lines.append([(f"lines not shown: {plain(change.why_no_lines)}", "muted")])
         lines.append([])
     return lines
+
+
+def _is_masked_alike(change: Change) -> bool:
+    """Return whether masking has left the two sides with the same text."""
+    return change.before == change.after and MASK in (change.after or "")
 
 
 def _hunks(change: Change) -> list[str]:

@@ -144,3 +144,19 @@ def test_a_former_value_on_a_target_is_masked(site, tmp_path, later):
     replaced = preflight(site, "check", "p.yml", "--output", "json")
     assert "old content hidden" in replaced.out
     assert leaks(site, *outcomes, replaced) == {}
+
+
+def test_a_shown_diff_says_if_only_a_secret_differs(site, tmp_path):
+    file = {"dest": str(tmp_path / "out/a"), "content": f"id={SECRET}\n", "mode": "0600"}
+    lines = tmp_path / "out/b"
+    lines.write_text(f"id={OLD}\n" + "other\n" * 9)
+    line = {"path": str(lines), "line": f"id={SECRET}", "like": "id=*", "show_diff": True}
+    write(site, [{"file": file | {"show_diff": True}}, {"file_line": line, "for_each": [1]}])
+    lines.chmod(0o600)
+    assert preflight(site, "apply", "p.yml").code == 0
+    (tmp_path / "new").write_text("Seal-Tok-88")
+    assert preflight(site, "secret", "encrypt", "token", "--from-file", "../new").code == 0
+    checked = preflight(site, "check", "p.yml")
+    for name in "ab":
+        assert f"out/{name}  changed: only a secret differs" in checked.out
+    assert leaks(site, checked) == {}

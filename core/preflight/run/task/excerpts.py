@@ -37,8 +37,10 @@ def excerpt(change: Change, mask: Callable[[str], str]) -> Change:
     old, new = _lines(mask(change.before)), _lines(mask(change.after))
     if (len(old), len(new)) != (len(_lines(change.before)), len(_lines(change.after))):
         return change  # the line numbers would be wrong
-    above = _shared_lines(old, new)
-    below = _shared_lines(reversed(old[above:]), reversed(new[above:]))
+    # If only a secret differs, its lines are found in the unmasked text.
+    first, second = (_lines(change.before), _lines(change.after)) if old == new else (old, new)
+    above = _shared_lines(first, second)
+    below = _shared_lines(reversed(first[above:]), reversed(second[above:]))
     above, below = max(0, above - _CONTEXT_LINES), max(0, below - _CONTEXT_LINES)
     before, after = ("".join(lines[above : len(lines) - below]) for lines in (old, new))
     first_line = (change.first_line or 1) + above if above else change.first_line
