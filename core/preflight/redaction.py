@@ -104,11 +104,13 @@ def contains_secret(text: str, secret: str | bytes | None) -> bool:
     return bool(value.strip()) and (value.strip() in text or Secrets([value]).mask(text) != text)
 
 
-def readable_secret_warning(path: str, *, windows: bool) -> NamedWarning:
+def readable_secret_warning(path: str, *, windows: bool, takes_mode: bool = True) -> NamedWarning:
+    """Return the warning with its fix. Only a plugin's task may lack the param ``mode``."""
     problem = f"{path} is to hold a secret, but every account can read it"
     if windows:
         return Warn.READABLE_SECRET.saying(f"{problem}: set access and only_access on its folder")
-    return Warn.READABLE_SECRET.saying(f"{problem}: set mode: '0600', or another explicit mode")
+    fix = "set mode: '0600'" if takes_mode else "in the plugin, call put_file with mode='0600'"
+    return Warn.READABLE_SECRET.saying(f"{problem}: {fix}, or another explicit mode")
 
 
 def without_context(change: Change) -> Change:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from argparse import ArgumentParser, Namespace
+import re
+from argparse import Action, ArgumentParser, Namespace
+from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from preflight.errors import ConfigError
+from preflight.errors import EXIT_FAILED, ConfigError
 from preflight.events import Event, RunStarted, TargetFinished
 from preflight.events.warning_gate import warning_event
 from preflight.project.inventory.loader import Project, find_project, select
@@ -30,12 +32,31 @@ from preflight_tui.command.shared.flags import (
     add_variable_flags,
     become_user_error,
 )
+from preflight_tui.command.shared.terminal.printing import print_error
 
 if TYPE_CHECKING:
     from preflight.engine.lifecycle import Engine
 
 HIDDEN_FLAGS = CONSOLE_FLAGS
 _MODULE_FLAGS = ("--params", "--config", "--apply", "--plugin-dir", "--plugin-dir-only")
+_VARIABLE = r"\{\{\s*[A-Za-z_]"  # unlike Docker's {{.Names}}
+_TEMPLATE_HINT = "If {{ }} in the command stands for a variable of the target, add --template."
+
+
+class _StoreCommand(Action):
+    """Stores the command, unless a later ``-h``, as in ``df -h``, would show our help instead."""
+
+    def __call__(
+        self,
+        parser: ArgumentParser,
+        namespace: Namespace,
+        values: object,
+        option_string: str | None = None,
+    ) -> None:
+        options = takewhile(lambda word: word != "--", getattr(namespace, "argv", ()))
+        if values and any(word.startswith(("-h", "--help")) for word in options):
+            parser.error(COMMAND_WITHOUT_DASHES)
+        setattr(namespace, self.dest, values)
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -43,6 +64,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "command",
         nargs="*",
+        action=_StoreCommand,
         metavar="COMMAND",
         help="after --: a program and its arguments, or one quoted script for sh or PowerShell",
     )
@@ -136,11 +158,13 @@ def run(args: Namespace) -> int:
             secret_vars=sources(args.secret_var),
             stdin=stdin,
         )
-        if args.stdin:
-            return run_request(request, args)
-        refusals = list(piped_input.refusals(sh_script(args.command)))
-        observer = None if refusals else _watch_stdin
-        return run_request(request, args, observer=observer, warnings=refusals)
+        script = sh_script(args.command)
+        refusals = [] if args.stdin else list(piped_input.refusals(script))
+        observer = None if args.stdin or refusals else _watch_stdin
+        code = run_request(request, args, observer=observer, warnings=refusals)
+    if code == EXIT_FAILED and not args.template and re.search(_VARIABLE, script):
+        print_error(_TEMPLATE_HINT)
+    return code
 
 
 def _run_module(project: Project, args: Namespace) -> int:

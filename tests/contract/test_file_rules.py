@@ -124,7 +124,7 @@ def test_same_jobs_have_the_same_outcome(tmp_path):
         assert SECRET not in outcome.out
 
     warnings = [*outcome.err.splitlines(), *map(str, events(outcome, "diagnostic"))]
-    warned = "\n".join(text for text in warnings if "set mode: " in text)
+    warned = "\n".join(text for text in warnings if "explicit mode" in text)
     for way, name in cases:
         job, options = JOBS[name], dict(JOBS[name].options)
         # The folder is private, which only the validation of a file task cannot know.

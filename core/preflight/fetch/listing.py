@@ -26,7 +26,7 @@ _BLOCK_BYTES = 512
 _MAX_HOLE_BYTES = 1024**3
 _WILDCARDS = {"*": ".*", "?": "."}
 _HOME = re.compile(r"~[A-Za-z0-9_.-]*/")
-_MISSING = "no such file or folder"
+_MISSING = "no such file or folder; check the path, for example by running ls with 'preflight exec'"
 
 # A file's permissions if it has any, its size, its blocks if known, its time and its name.
 # A name may contain a newline, but not two slashes.

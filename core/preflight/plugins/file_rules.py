@@ -180,13 +180,12 @@ class FileRules:
         # An earlier task of a dry run may restrict the file, or on Windows its folder.
         if any(is_windows(ctx) or touch.path == path for touch in ctx.unapplied):
             return
-        warning = readable_secret_warning(path, windows=is_windows(ctx))
-        takes_mode = is_windows(ctx) or "mode" in (self._params or ())
-        text = warning.text + ("" if takes_mode else ", where the plugin writes it")
+        takes_mode = "mode" in (self._params or ())
+        warning = readable_secret_warning(path, windows=is_windows(ctx), takes_mode=takes_mode)
         if is_certain and not ctx.dry_run:
-            ctx.warn(warning.with_text(text))
+            ctx.warn(warning)
         else:
-            self.warn(warning.name.saying(text, is_advisory=True), ctx)
+            self.warn(warning.name.saying(warning.text, is_advisory=True), ctx)
 
     async def applied_to(self, check: CheckResult, ctx: TaskContext) -> CheckResult:
         """Return a check with the diff that may be shown."""

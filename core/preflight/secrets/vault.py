@@ -9,6 +9,7 @@ The record of a run lists the names of the secrets that it used.
 from __future__ import annotations
 
 import os
+import shlex
 from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
@@ -33,6 +34,8 @@ from preflight.secrets.lazy_pyrage import pyrage
 from preflight.secrets.prompts import VARIABLE_PREFIX, Ask, no_prompt, question_for
 from preflight.system.paths import expand_user, resolve_path
 from preflight.templating.scope import SECRET_NAME
+
+_FIRST_KEY_ADVICE = "if you have no key yet, run: preflight secret identity generate"
 
 IDENTITY_VARIABLE = "PREFLIGHT_AGE_IDENTITY"
 """The environment variable with a key or a key's path. It overrides ``preflight.yml``."""
@@ -321,16 +324,18 @@ class Vault:
         elif self._config.identity:
             path = resolve_path(self.folder, self._config.identity)
             if not os.path.lexists(path) and not is_key(self._config.identity):
+                is_default = path == expand_user(DEFAULT_IDENTITY)
+                out = "" if is_default else f" --out {shlex.quote(str(path))}"
                 raise secret_error(
                     f"cannot read the identity {path}: there is no such file; if your key is "
-                    f"elsewhere, set {IDENTITY_VARIABLE} to its path"
+                    f"elsewhere, set {IDENTITY_VARIABLE} to its path; {_FIRST_KEY_ADVICE}{out}"
                 )
             keys, text = read_keys(path, self._ask)
         elif os.path.isfile(default := expand_user(DEFAULT_IDENTITY)):
             keys, text = read_keys(default, self._ask)
         else:
             remedy = f"set secrets.identity in preflight.yml, or {IDENTITY_VARIABLE}"
-            remedy += "; for a bundle, pass --secret-identity"
+            remedy += f"; for a bundle, pass --secret-identity; {_FIRST_KEY_ADVICE}"
             raise secret_error(f"no key to decrypt secrets: {remedy}")
         self.keys_text = text
         key_lines = [line.strip() for line in text.splitlines() if line.strip() and line[0] != "#"]

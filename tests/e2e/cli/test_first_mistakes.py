@@ -245,6 +245,29 @@ COMMAND_LINE = [
         "Linux",
     ),
     typed(
+        "exec of a program with -h",
+        "exec -t lobby df -h /",
+        "put the command after --",
+        "exec -t lobby -- df -h /",
+        "Filesystem",
+    ),
+    Mistake(
+        "exec of a template",
+        "add --template",
+        [sh("touch <OUT>/lobby")],
+        "exec -t lobby -- cp '<OUT>/{{ target.name }}' <PAGE>",
+        then="exec -t lobby --template -- cp '<OUT>/{{ target.name }}' <PAGE>",
+    ),
+    Mistake(
+        "fetch of a missing file",
+        "check the path, for example by running ls with 'preflight exec'",
+        [sh("touch <OUT>/app.log")],
+        "fetch -t lobby <OUT>/ap.log",
+        [run("exec -t lobby -- ls <OUT>")],
+        "fetch -t lobby <OUT>/app.log",
+        "lobby",
+    ),
+    typed(
         "exec without target",
         "exec -- uname",
         "required: -t/--target",
@@ -447,6 +470,7 @@ SSH = [
 ]
 
 OWN_PROGRAM = sh("printf '#!/bin/sh\\ntouch <PAGE>\\n' ><OUT>/publish; chmod +x <OUT>/publish")
+REMOVE_LINK = "symlink: {path: <OUT>/x, ensure: absent}"
 TASKS = [
     slip("misspelt module", SITE, "file:", "fiel:", "unknown key 'fiel'; did you mean 'file'?"),
     slip("misspelt param", SITE, "content:", "contnet:", "did you mean 'content'?"),
@@ -529,6 +553,36 @@ TASKS = [
         "exec -t lobby -- publish",
         then="exec -t lobby -- <OUT>/publish",
     ),
+    Mistake(
+        "absolute link in a source",
+        "make it a link to '../v1'",
+        [
+            sh('mkdir -p web/v1 web/in; touch web/page.txt; ln -s "$PWD/web/v1" web/in/now'),
+            edit(SITE, MODULE, "sync: {src: web, dest: <OUT>}"),
+        ],
+        fix=[sh("ln -sfn ../v1 web/in/now")],
+    ),
+    Mistake(
+        "link in place of a directory",
+        "is a directory, not a link: move it aside once, for example by running mv with",
+        [
+            sh("mkdir <OUT>/now; touch <OUT>/now/data"),
+            edit(SITE, "tasks:", "tasks:\n  - {name: Link, symlink: {path: <OUT>/now, to: old}}"),
+        ],
+        fix=[run("exec -t lobby -- mv <OUT>/now <OUT>/old")],
+    ),
+    *(
+        Mistake(
+            f"{module} removed as a link",
+            f"not a link: to remove it, use the '{module}' module instead",
+            [
+                sh(f"{create} <OUT>/x"),
+                edit(SITE, "tasks:", f"tasks:\n  - name: Remove\n    {REMOVE_LINK}"),
+            ],
+            fix=[edit(SITE, "symlink: {path", f"{module}: {{{param}")],
+        )
+        for module, create, param in [("file", "touch", "dest"), ("directory", "mkdir", "path")]
+    ),
 ]
 
 ANSIBLE_HABITS = [
@@ -556,6 +610,13 @@ ANSIBLE_HABITS = [
 
 USE_SECRET = edit(SITE, "Welcome", "secret:wifi\n      mode: '0600'")
 ENCRYPT = "secret encrypt wifi --from-file site.yml"
+ADD_RECIPIENT = [
+    run("secret identity recipient", output_as="MINE"),
+    sh(f"mv {KEY} ~/mine.txt; mv ~/first.txt {KEY}"),  # the colleague takes over
+    run("secret identity recipient", output_as="THEIRS"),
+    run("secret rekey --recipient <MINE> --recipient <THEIRS>"),
+    sh(f"mv ~/mine.txt {KEY}"),
+]
 SECRETS = [
     Mistake(
         "no such secret",
@@ -588,17 +649,17 @@ SECRETS = [
         "secret:wifi",
     ),
     Mistake(
+        "new colleague without a key",
+        "if you have no key yet, run: preflight secret identity generate",
+        [USE_SECRET, run(ENCRYPT), sh(f"mv {KEY} ~/first.txt")],
+        fix=[paste("preflight secret identity generate.*"), *ADD_RECIPIENT],
+    ),
+    Mistake(
         "key of a new colleague",
         "add you as a recipient and run preflight secret rekey; "
         "preflight secret identity recipient prints the public key",
         [USE_SECRET, run(ENCRYPT), sh(f"mv {KEY} ~/first.txt"), run("secret identity generate")],
-        fix=[
-            run("secret identity recipient", output_as="MINE"),
-            sh(f"mv {KEY} ~/mine.txt; mv ~/first.txt {KEY}"),  # the colleague takes over
-            run("secret identity recipient", output_as="THEIRS"),
-            run("secret rekey --recipient <MINE> --recipient <THEIRS>"),
-            sh(f"mv ~/mine.txt {KEY}"),
-        ],
+        fix=ADD_RECIPIENT,
     ),
 ]
 
@@ -664,6 +725,18 @@ PLUGINS = [
         '"motd"',
         "reports the name 'motd', expected 'page': rename the plugin",
         USE_PLUGIN,
+    ),
+    Mistake(
+        "secret in a readable file",
+        "in the plugin, call put_file with mode='0600'",
+        [
+            *USE_PLUGIN,
+            run(ENCRYPT),
+            edit(SITE, "<PAGE>}", "<PAGE>, text: 'secret:wifi'}"),
+            edit(PLUGIN, 'b"Welcome"', 'args["text"].encode()'),
+            sh("chmod 755 <OUT>"),
+        ],
+        fix=[edit(PLUGIN, ".encode()", ".encode(), mode='0600'")],
     ),
     Mistake(
         "edited after lock",
@@ -835,3 +908,19 @@ def test_the_error_leads_to_a_fix_that_works(mistake: Mistake, trial: Trial) -> 
         assert mistake.prints in done.out
     else:
         assert page.exists(), done
+
+
+@pytest.mark.parametrize(
+    ("line", "code"),
+    [
+        ("exec -t lobby -h df", 0),
+        ("exec -t lobby -- echo '{{ root }}'", 0),
+        ("exec -t lobby -- false '{{.Names}}'", 1),
+        ("exec -t lobby --template -- false '{{ target.name }}'", 1),
+    ],
+)
+def test_exec_gives_no_advice_without_a_mistake(tmp_path: Path, line: str, code: int) -> None:
+    (tmp_path / CONFIG).write_text(INVENTORY)
+    done = preflight(tmp_path, *shlex.split(line))
+    assert done.code == code, done
+    assert "add --template" not in done.err

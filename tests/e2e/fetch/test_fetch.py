@@ -123,7 +123,10 @@ def test_copies_files_folders_and_patterns(project, folder):
     done = preflight(project, "fetch", "-t", "there", "--output", "json", *paths)
 
     (result,) = json.loads(done.out)["targets"]
-    assert result["errors"] == [f"{folder}/{name}: no such file or folder" for name in missing]
+    error = (
+        "no such file or folder; check the path, for example by running ls with 'preflight exec'"
+    )
+    assert result["errors"] == [f"{folder}/{name}: {error}" for name in missing]
     assert done.code == 1
     assert contents(copy_of(project, folder)) == {**wanted, "current": b"b"}
     assert len(result["files"]) == len(wanted) + 1
