@@ -74,7 +74,7 @@ SUBSTITUTIONS = {
     " | Out-String | Invoke-Expression": "",  # PowerShell syntax
     "--soak 2m": "--soak 1s",
     "site.yml --waves 1,rest": "site.yml --soak 0 --waves 1,rest",
-    "FILE": "dist/bundles/*.zip",
+    " FILE": " dist/bundles/*.zip",
     "/runs/ID": "/runs/*",
     "replay RUN": "replay last",
     "new NAME": "new mine",

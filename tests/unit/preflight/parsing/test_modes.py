@@ -124,8 +124,9 @@ def test_modules_take_symbolic_modes(tmp_path):
     assert modes == [0o750, 0o640, 0o711]
     site.run("check", "site.yml", "--exit-code")
 
-    site.edit("site.yml", "u=rwx,go=x", "a+x")
-    assert 'such as "0755"' in site.run("validate", "site.yml", code=2)
+    site.edit("site.yml", "u=rwx,go=x", "g+r")
+    site.apply()
+    assert stat.S_IMODE((tmp_path / "copy/a").stat().st_mode) == 0o751  # as chmod would leave it
     site.playbook(*({"file": {"dest": "/a", "mode": mode}} for mode in ("0755", "u+x", "g+w")))
     site.run("validate", "site.yml", "--strict")
     site.edit("site.yml", "0755", "0644")
