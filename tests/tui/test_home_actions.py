@@ -97,7 +97,7 @@ async def test_an_apply_can_switch_its_waves_before_it_is_confirmed(own, flags):
         await ui.press("a", "A")
         await ui.sees("Switch to all at once" if own else "Switch to waves")
         await ui.press("w")
-        await ui.sees(*flags, "All at once, without waves" if own else "In 2 waves")
+        await ui.sees(*flags, "All at once, without waves" if own else "In waves of 1, 25%, rest")
         assert not started
         await ui.press("y")
     assert started == [["apply", "site.yml", "-t", "alpha,beta", *flags]]

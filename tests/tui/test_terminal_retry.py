@@ -54,10 +54,10 @@ def test_a_rollout_asks_the_console_that_started_it(tmp_path: Path) -> None:
     )
     with tmux(tmp_path) as terminal:
         terminal.start([*command, "--waves", "1,rest", "--soak", "0"])
-        terminal.sees("alpha has unknown health", "Accept it")
+        terminal.reads("alpha has unknown health", "Accept it")
         assert not (tmp_path / "beta").exists()
         terminal.keys("A")
-        terminal.sees("beta has unknown health", "Accept it")
+        terminal.reads("beta has unknown health", "Accept it")
         terminal.keys("A")
         terminal.sees("FINISHED WITH FAILURES")
         assert (tmp_path / "beta").exists()
