@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from os.path import commonprefix
+from itertools import takewhile
+from operator import eq
 from typing import NamedTuple
 
 from preflight_tui.views.results.answers import KEPT_CHARS, Answer, Printed
@@ -139,7 +140,7 @@ def _first_difference(own: Printed, other: Printed, size: str, noun: str) -> _Li
     for index, text in enumerate(lines):
         other_text = other_lines[index] if index < len(other_lines) else None
         if text != other_text:
-            same_chars = len(commonprefix([text, other_text or ""]))  # noqa: RUF071  # not paths
+            same_chars = sum(takewhile(bool, map(eq, text, other_text or "")))
             if same_chars > 2 * _CONTEXT_CHARS:
                 text = "…" + text[same_chars - _CONTEXT_CHARS :]
             return _Line(f"({size}) {noun} {index + 1}: ", _clipped(text))
