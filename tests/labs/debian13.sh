@@ -12,7 +12,12 @@ packages=(
   mpv apache2-bin media-types pipewire-pulse pipewire-alsa wl-clipboard tzdata poppler-utils poppler-data
 )
 # These wait in a repository, /srv/apt, so that a test sees whether a recipe installs what it needs.
-offered=(kanshi wayvnc pulseaudio-utils cups cups-client libnss3-tools nodejs python3 x11-apps)
+offered=(
+  kanshi wayvnc pulseaudio-utils cups cups-client libnss3-tools nodejs python3 x11-apps
+  cron nginx chrony
+)
+# These conflict with an offered package, so apt has to download them separately.
+alternatives=(systemd-timesyncd)
 lab=${PREFLIGHT_LABS:-$HOME/.cache/preflight-labs}/debian13
 root=$lab/root
 
@@ -27,6 +32,9 @@ install_tools() {
 # Install Debian 13 into $root, using the host's mirror and proxy settings.
 bootstrap() {
   local mirror
+  # shellcheck disable=SC2016 # mmdebstrap sets these variables for its hooks
+  local download='mkdir -p "$1/srv/apt/partial" && APT_CONFIG=$MMDEBSTRAP_APT_CONFIG \
+    apt-get install -qqy --download-only -o "Dir::Cache::Archives=$1/srv/apt"'
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
   mmdebstrap --variant=apt --include="${packages[*]}" \
     --aptopt="$(apt-config dump Acquire::http Acquire::https; echo 'Acquire::Retries "3";')" \
@@ -34,8 +42,8 @@ bootstrap() {
     --dpkgopt='path-exclude=/usr/share/doc/*' \
     --dpkgopt='path-exclude=/usr/share/man/*/*' \
     --dpkgopt='path-exclude=/usr/share/locale/*' \
-    --customize-hook='mkdir -p "$1/srv/apt/partial" && APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -qqy \
-      --download-only -o "Dir::Cache::Archives=$1/srv/apt" '"${offered[*]}" \
+    --customize-hook="$download ${offered[*]}" \
+    --customize-hook="$download ${alternatives[*]}" \
     trixie "$root" "deb $mirror trixie main"
 }
 
