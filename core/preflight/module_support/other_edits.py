@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import posixpath
 from collections.abc import Iterable
-from itertools import dropwhile, takewhile
+from itertools import takewhile
 
-from preflight.interfaces.effects import CONTENT, Effects, is_named_in, on_path, reaches
+from preflight.interfaces.effects import reaches
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.neighbours import AppliedItem, Neighbour
 from preflight.interfaces.resources import path_resource
@@ -64,42 +63,6 @@ def other_args(path: str, ctx: TaskContext) -> list[Args]:
     """Return the params of the playbook's other edits of a file."""
     earlier, later = ctx.run.neighbours.around(_MODULE, path, ctx.item_index)
     return [item.args for item in (*earlier, *later)]
-
-
-def may_be_cured_later(path: str, keyword: str, rival_path: str, ctx: TaskContext) -> bool:
-    """Return whether a later task or item may undo the override of a setting in ``path``.
-
-    It may edit or delete the file that has the rival line, or add a drop-in that precedes it.
-    """
-    earlier, later = ctx.run.neighbours.around(_MODULE, rival_path, ctx.item_index)
-    # All items of a loop are checked before the first is applied.
-    pending = [*(item for item in earlier if item.spec.key == ctx.task), *later]
-    if any(keyword.lower() in str(item.args).lower() for item in pending):
-        return True
-    planned = ctx.run.planned_effects()
-    from_here = dropwhile(lambda each: not each.task or each.task.spec.key != ctx.task, planned)
-    return any(_may_cure(effects, path, rival_path) for effects in from_here)
-
-
-def _may_cure(effects: Effects, path: str, rival_path: str) -> bool:
-    (rival,) = on_path("writes", rival_path)
-    if effects.reach != "declared":
-        return effects.task is not None and is_named_in(rival, str(effects.task.spec.params))
-    sets_content = not effects.shares_file and any(
-        claim.aspect == CONTENT for claim in effects.claims or ()
-    )
-    return any(
-        (reaches(change, rival.resource) and (sets_content or change.verb != "writes"))
-        or (change.path != path and _precedes(change.path, rival_path))
-        for change in effects.changes
-    )
-
-
-def _precedes(drop_in: str, path: str) -> bool:
-    folder = posixpath.dirname(drop_in)
-    return folder == f"{path}.d" or (
-        folder.endswith("sshd_config.d") and folder == posixpath.dirname(path) and drop_in < path
-    )
 
 
 async def erased_block(

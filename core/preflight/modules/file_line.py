@@ -70,13 +70,17 @@ lines in other sections stay. A task that removes or comments out a heading fail
 leaves its settings, because they would join the section above.
 
 OpenSSH uses the first value of a keyword, in any letter case. Unless you set `match`, a `line`
-therefore replaces every line with its keyword in that section, even without a pattern. If sshd
-would still use another value, for example from an included file, the task
-[fails](../warnings.md#setting_without_effect). Lines that add up are replaced only by a pattern:
+therefore replaces every line with its keyword in that section, even without a pattern. Lines that
+add up are replaced only by a pattern:
 
 - sshd: `Port`, `ListenAddress`, `HostKey`, `HostCertificate`, `Include`, `AcceptEnv`, `Subsystem`,
   `AllowUsers`, `AllowGroups`, `DenyUsers` and `DenyGroups`.
 - The client: `IdentityFile`, `CertificateFile`, `Include`, `SendEnv` and the port forwardings.
+
+sshd itself checks the result. If it no longer accepts its configuration after the task, the task
+[restores the old file and fails](../warnings.md#sshd_config_rejected), so put lines that need each
+other into one loop or `block`. The run also [fails](../warnings.md#setting_without_effect) if sshd
+ignores a line for all logins after the last task, for example because an included file comes first.
 
 ## Insert a block of several lines
 
@@ -99,8 +103,7 @@ a backslash. `\1` is the first group, even if a digit follows it. Unlike in sed:
 ## Edit one file in a loop
 
 Neighbouring items of a loop that edit the same file share one read and one write. Each item is
-written separately if it has `validate`, if the task has `retries`, or if the file is sshd's
-configuration.
+written separately if it has `validate`, or if the task has `retries`.
 
 ## File size, line endings and encoding
 
@@ -113,12 +116,11 @@ whose lines end with CR alone can be edited only with `replace`.
 
 from __future__ import annotations
 
-import posixpath
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from itertools import compress, count
 from operator import ne
@@ -141,7 +143,6 @@ from preflight.interfaces.module import (
 )
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
-from preflight.module_support import sshd_overrides
 from preflight.module_support.base import Applied, Diff, StateModule
 from preflight.module_support.builtin import Builtin, NewPath
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
@@ -160,7 +161,6 @@ from preflight.module_support.other_edits import (
     OWN_MARKER,
     erased_block,
     has_default_marker,
-    may_be_cured_later,
     other_args,
     preceding,
     preceding_removal,
@@ -184,7 +184,7 @@ from preflight.module_support.paths.inspection import (
     unless_prepared,
 )
 from preflight.module_support.paths.permissions import Permissions
-from preflight.module_support.sections import SSHD, format_of, has_effect
+from preflight.module_support.sections import format_of, has_effect
 from preflight.module_support.trial import Machine, Trial
 from preflight.redaction import has_secret, redact_content, without_context
 from preflight.system.patterns import lazy_pattern
@@ -306,7 +306,6 @@ class TextFile:
     params: FileLineParams
     edit: LineEdit
     is_skipped: bool = False  # the file has moved, and the playbook edits the new file too
-    sshd_files: Mapping[str, str] = field(default_factory=dict[str, str])  # read with this one
 
     @cached_property
     def edited(self) -> Edited:
@@ -363,22 +362,10 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
 
     async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:
         refuse_windows_path("path", params.path)
-        path, is_sshd = params.path, format_of(params.path) is SSHD and params.ensure == "present"
-        patterns = sshd_overrides.usual_patterns(posixpath.normpath(path))
-        first = sshd_overrides.read_script(patterns) if is_sshd else ""
-        script = _inspection(path, ctx, private_folder=bool(ctx.used_secrets), first=first)
+        path = params.path
+        script = _inspection(path, ctx, private_folder=bool(ctx.used_secrets))
         result = await ctx.exec(script, short=True)
-        if not is_sshd:
-            return await text_file(path, parse_path(path, result), params, ctx)
-        files, rest = sshd_overrides.split_output(result.stdout)
-        file = parse_path(path, msgspec.structs.replace(result, stdout=rest))
-        state = await text_file(path, file, params, ctx)
-        # Only an unusual Include costs another round trip.
-        while unread := sorted(sshd_overrides.included_patterns(path, files).difference(patterns)):
-            result = await ctx.exec(sshd_overrides.read_script(unread), short=True)
-            files |= sshd_overrides.split_output(result.stdout)[0]
-            patterns += unread
-        return replace(state, sshd_files=files)
+        return await text_file(path, parse_path(path, result), params, ctx)
 
     def diff(self, params: FileLineParams, state: TextFile) -> Diff:
         path, file, missing = state.path, state.file, state.file.kind == "missing"
@@ -414,7 +401,6 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
             message = f"{path} says that it has moved to {new_path}: edit that file"
             return [Warn.FILE_HAS_MOVED.saying(message)]
         warnings = Permissions().write_warnings(path, file, ctx) if diff.changes else []
-        warnings += _overridden(state, ctx)
         warnings += _second_kernel_line(state)
         if _exposes_secret(params, file, ctx):
             problem = f"{path} is to hold a secret, but its mode lets every account read it"
@@ -544,20 +530,13 @@ class _FileLineByRuntime(ByRuntime[FileLineModule]):
 
 
 def _may_join(args: Args, path: str) -> bool:
-    """A validator must see each edit, and an edit of sshd's settings may include other files."""
-    return args.get("path") == path and args.get("validate") is None and format_of(path) is not SSHD
+    """A validator must see each edit."""
+    return args.get("path") == path and args.get("validate") is None
 
 
-def _inspection(
-    path: str, ctx: TaskContext, *, private_folder: bool = False, first: str = ""
-) -> str:
+def _inspection(path: str, ctx: TaskContext, *, private_folder: bool = False) -> str:
     return path_script(
-        path,
-        ctx,
-        sha256=ANY,
-        guard=first,
-        private_folder=private_folder,
-        max_hashed_bytes=MAX_BYTES,
+        path, ctx, sha256=ANY, private_folder=private_folder, max_hashed_bytes=MAX_BYTES
     )
 
 
@@ -619,31 +598,6 @@ def _second_kernel_line(state: TextFile) -> list[NamedWarning]:
         rf"replace: '\1 {option}'"
     )
     return [Warn.SETTING_WITHOUT_EFFECT.saying(message)]
-
-
-def _overridden(state: TextFile, ctx: TaskContext) -> list[NamedWarning]:
-    """Refuse a setting for which sshd would use the value of another line."""
-    edit, path = state.edit, posixpath.normpath(state.path)
-    if edit.format is not SSHD or edit.absent:
-        return []
-    text = text_of(state.edited.content)
-    files = {**state.sshd_files, path: text}
-    warnings: list[NamedWarning] = []
-    for own, used in sshd_overrides.overrides(path, edit.own_lines(text), files):
-        is_elsewhere = used.path != path
-        number = used.line_index + 1
-        place = f"line {number} of {used.path}" if is_elsewhere else f"its line {number}"
-        fix = f"set the value there, with a line and like: '{used.keyword} *'"
-        warning = Warn.SETTING_WITHOUT_EFFECT.saying(
-            f"{state.path}: sshd would ignore this {own.keyword}, and use {place}: {fix}",
-            is_advisory=(edit.match is not None and not is_elsewhere)
-            or may_be_cured_later(state.params.path, used.keyword, used.path, ctx),
-        )
-        # In a dry run, an earlier task may have yet to change that line, or to add a drop-in.
-        is_uncertain = any("sshd_config.d" in touch.path for touch in ctx.unapplied)
-        warning = warning.with_advisory(warning.is_advisory or is_uncertain)
-        warnings += unless_prepared(warning, used.path, ctx)
-    return warnings
 
 
 def _moved_to(file: PathState) -> str:

@@ -924,6 +924,15 @@ class Warn(WarningName):
     is meant to replace the other, write the same `marker` in both tasks.
     """
 
+    SSHD_CONFIG_REJECTED = Declared("sshd_config_rejected", Default.GUARD, Topic.FILES)
+    """`sshd -t` accepted its configuration before a task changed `sshd_config` or a file in
+    `sshd_config.d`, and rejects it afterwards. sshd would not start again, so the old files are
+    restored. A loop is checked after its last item. Nothing is checked on Windows, or if sshd is
+    not installed.
+
+    **Fix:** Correct the line that sshd reports. Put lines that need each other into one task.
+    """
+
     SUBMODULE_MISSING = Declared("submodule_missing", Default.WARN, Topic.FILES)
     """A submodule of a Git checkout is empty or outdated.
 

@@ -111,15 +111,6 @@ async def test_validator_sees_each_item(conf):
     assert conf.read_text() == "first\na\nc\n"
 
 
-async def test_sshd_setting_is_compared_with_a_file_that_an_earlier_item_includes(tmp_path):
-    config, included = tmp_path / "sshd_config", tmp_path / "included"
-    config.write_text("Port 22\n")
-    included.write_text("X11Forwarding yes\n")
-    task = loop(config, [f"Include {included}", "X11Forwarding no"])
-    items = await run_items(CountedTarget(), tmp_path, task)
-    assert [item.status for item in items] == ["changed", "failed"]
-
-
 def wrap_writes(monkeypatch, wrapper):
     """Call ``wrapper`` with the new content and a function that writes it."""
     put_content = file_line.put_content

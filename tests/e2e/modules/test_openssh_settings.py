@@ -9,7 +9,6 @@ import pytest
 
 from preflight.module_support.line_edit import LineEdit, Preceding
 from preflight.module_support.sections import SSH_CLIENT, SSHD
-from preflight.module_support.sshd_overrides import overrides
 from tests.support import sshd as server
 from tests.support.site import Site
 from tests.support.waiting import TIMEOUT_S
@@ -134,29 +133,6 @@ def random_edit(rng, file_format, keyword, heading, text):
     return edit, way != "all"
 
 
-def test_sshd_uses_the_value_exactly_if_no_override_is_reported(sshd):
-    rng, keyword, refusals = random.Random(7), "MaxSessions", 0
-    headings = ["Match User a", "match user a", "Match User b", "Match all"]
-    for _ in range(60):
-        numbers, own = count(11), set()
-        drop_in, text = (random_file(rng, keyword, headings, numbers, own) for _ in range(2))
-        text = rng.choice(["", sshd.include]) + text
-        (sshd.drop_ins / "a.conf").write_text(drop_in)
-        sshd.path.write_text(text)
-        edit, is_for_a = random_edit(rng, SSHD, keyword, "Match User a", text)
-        before = sshd.uses(keyword, "b")
-        result = edit.apply(text.encode()).content.decode()
-        sshd.path.write_text(result)
-        files = {str(sshd.path): result, str(sshd.drop_ins / "a.conf"): drop_in}
-        is_refused = any(overrides(str(sshd.path), edit.own_lines(result), files))
-        has_effect = sshd.uses(keyword, "a" if is_for_a else "other") == ["99"]
-        assert has_effect != is_refused, (edit, text, files)
-        if is_for_a or before[0] in own:
-            assert sshd.uses(keyword, "b") == before, (edit, text, files)
-        refusals += is_refused
-    assert 0 < refusals < 30
-
-
 def test_client_uses_the_value_and_other_hosts_keep_theirs(tmp_path):
     rng, keyword, path = random.Random(7), "ConnectTimeout", tmp_path / "config"
 
@@ -174,51 +150,6 @@ def test_client_uses_the_value_and_other_hosts_keep_theirs(tmp_path):
             assert uses("a" if is_for_a else "other") == ["99"], (edit, text)
         if is_for_a or before[0] in own:
             assert uses("b") == before, (edit, text)
-
-
-@pytest.mark.parametrize("edited", ["sshd_config", "sshd_config.d/99-keys.conf"])
-def test_value_from_an_earlier_include_is_refused_and_the_advice_works(sshd, site, edited):
-    sshd.path.write_text(sshd.include)
-    (rival := sshd.drop_ins / "50-cloud.conf").write_text("# cloud\npasswordauthentication yes\n")
-    task = sshd.edit(NO_PASSWORDS, sshd.path.parent / edited)
-    site.playbook(task)
-    output = " ".join(site.apply(code=1).split())
-    assert f"line 2 of {rival}" in output
-    assert "[setting_without_effect]" in output
-    assert (sshd.path.read_text(), os.listdir(sshd.drop_ins)) == (sshd.include, [rival.name])
-    site.playbook(task, sshd.edit(NO_PASSWORDS, rival, like="passwordauthentication *"))
-    site.apply()
-    assert sshd.uses("passwordauthentication") == ["no"]
-
-
-def test_nested_include_with_an_unusual_path_is_read(sshd, site):
-    sshd.path.write_text(sshd.include)
-    (rival := sshd.path.parent / "old $rules").write_text("PasswordAuthentication yes\n")
-    (sshd.drop_ins / "a.conf").write_text(f'Include "{rival}"\n')
-    site.playbook(sshd.edit(NO_PASSWORDS))
-    assert f"line 1 of {rival}" in " ".join(site.apply(code=1).split())
-
-
-def test_override_that_an_earlier_task_removes_fails_no_dry_run(sshd, site):
-    sshd.path.write_text(sshd.include)
-    (rival := sshd.drop_ins / "50-cloud.conf").write_text("PasswordAuthentication yes\n")
-    site.playbook({"file": {"dest": str(rival), "ensure": "absent"}}, sshd.edit(NO_PASSWORDS))
-    assert "setting_without_effect" not in site.run("check", "site.yml")
-
-
-@pytest.mark.parametrize(
-    ("params", "items", "message"),
-    [
-        ({"block": "X11Forwarding no"}, [0], "use its line 1"),
-        ({"line": "Subsystem sftp internal-sftp"}, [0], "like: 'Subsystem sftp *'"),
-        ({"line": "SetEnv {{ item }}"}, ["A=1", "B=2"], "put all values into one line"),
-    ],
-)
-def test_value_that_its_own_file_overrides_is_refused(sshd, site, params, items, message):
-    sshd.path.write_text(text := "X11Forwarding yes\nSubsystem sftp /sftp\nSetEnv A=1\n")
-    site.playbook({"file_line": {"path": str(sshd.path), **params}, "for_each": items})
-    assert message in " ".join(site.apply(code=1).split())
-    assert sshd.path.read_text() == text
 
 
 def test_setting_after_a_bare_match_is_refused_and_the_advice_works(sshd, site):
