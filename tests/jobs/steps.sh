@@ -66,9 +66,26 @@ machine() {
     eventually grep 'Server listening' "/run/machines/$1/log"
 }
 
+# debian13 NAME PORT: like "machine", but boot Debian 13 with systemd. "deploy" gets sudo through the
+# group "sudo". apt installs the packages that tests/labs/debian13.sh offers, such as cron and nginx.
+debian13() {
+    local folder=/run/machines/$1 pid
+    mkdir -p "$folder"
+    unshare --mount --uts --pid --fork bash "$SANDBOX" debian13 "$1" "$2" </dev/null &
+    eventually pgrep --parent $! --exact 'sh'
+    pid=$(pgrep --parent $!)
+    echo "$pid" >"$folder/pid"
+    echo '0 0 1000000000' | tee "/proc/$pid/uid_map" "/proc/$pid/gid_map" >/dev/null
+    eventually test -S "/proc/$pid/root/run/systemd/private"
+    on "$1" timeout 60 systemctl is-system-running --wait >/dev/null ||
+        fail "$1 did not boot cleanly:"$'\n'"$(on "$1" sh -c 'systemctl --failed; journalctl -n 40')"
+}
+
 # on NAME COMMAND...: run a command as root on a machine, without using preflight.
 on() {
-    HOME=/root nsenter --target "$(<"/run/machines/$1/pid")" --mount --uts "${@:2}"
+    local namespaces=(--mount --uts)
+    [[ ! -d /run/cgroup/$1 ]] || namespaces+=(--user --pid --ipc --cgroup) # it runs systemd
+    HOME=/root nsenter --target "$(<"/run/machines/$1/pid")" "${namespaces[@]}" "${@:2}"
 }
 
 # commit MESSAGE: commit everything in the current folder, in a new repository if there is none.
