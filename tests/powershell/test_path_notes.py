@@ -1,5 +1,8 @@
 """Windows knows which URL a file came from, and which path a command has left unfinished."""
 
+import os
+from pathlib import Path
+
 import pytest
 
 from preflight.errors import ModuleError, PreflightError
@@ -15,10 +18,24 @@ async def test_existing_file_is_backed_up_and_a_new_url_replaces_it(bench, machi
     video = tmp_path / "video"
     video.write_text("old")
     args = {"dest": str(video), "via": "controller"}
-    await bench.converge("download", url=f"{web.url}/1", **args)
-    assert (video.read_bytes(), (tmp_path / "video.~1~").read_text()) == (FILM, "old")
+    result = await bench.apply("download", url=f"{web.url}/1", **args)
+    saved = Path(result.message.partition(" days as ")[2])
+    assert saved.match("AppData/Local/preflight-tui/replaced/*/video")
+    assert (video.read_bytes(), list(tmp_path.glob("video*"))) == (FILM, [video])
     video.write_text("edited")
     await bench.converge("download", url=f"{web.url}/2", **args)
+    assert (video.read_bytes(), saved.read_text()) == (FILM, "old")
+    os.utime(saved.parent, (0, 0))
+    await bench.apply("download", url=f"{web.url}/3", **args)
+    assert not saved.parent.exists()
+
+
+async def test_emptied_file_is_downloaded_again(bench, machine, web, tmp_path):
+    video = tmp_path / "video"
+    args = {"url": web.url, "dest": str(video), "via": "controller"}
+    await bench.apply("download", **args)
+    video.write_text("")
+    await bench.converge("download", **args)
     assert video.read_bytes() == FILM
 
 

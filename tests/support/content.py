@@ -17,6 +17,7 @@ CHECKSUM = hashlib.sha256(FILM).hexdigest()
 _GZIP = b"Content-Encoding: gzip"
 _ODD_ANSWERS = {  # a header line, the body, and the number of bytes that are announced but missing
     "/empty": (b"Content-Type: video/mp4", b"", 0),
+    "/settings": (b"Content-Type: text/plain", b"a=1\n", 0),
     "/gzip": (_GZIP, gzip.compress(FILM), 0),
     "/gzip-cut": (_GZIP, gzip.compress(FILM)[:-100], 0),
     "/gzip-members": (_GZIP, gzip.compress(FILM[:9]) + gzip.compress(FILM[9:]), 0),

@@ -76,6 +76,8 @@ EXISTENCE = "existence"
 """The aspect of a claim whose value is whether the object exists."""
 CONTENT = "content"
 """The aspect of a claim whose value may stand for the task's sources."""
+EDITED = "edited"
+"""The content that a task claims if it changes only a part of a file."""
 
 
 class Claim(NamedTuple):
@@ -85,7 +87,7 @@ class Claim(NamedTuple):
     manage the same objects use the same kind. Two claims that differ are a conflict, for which
     ``fix`` is the advice, and an error if both are ``destructive``. A ``partial`` value is a set of
     members, which conflicts only with a whole set that lacks one. ``warning`` names a conflict with
-    this claim, if it has a name of its own.
+    this claim, if it has a name of its own. Content that ``allows_edits`` may be ``EDITED`` later.
     """
 
     subject: tuple[object, ...]
@@ -95,6 +97,7 @@ class Claim(NamedTuple):
     destructive: bool = False
     partial: bool = False
     warning: Warn | None = None
+    allows_edits: bool = False
 
 
 class GuardPath(NamedTuple):

@@ -106,11 +106,11 @@ def claims_on_each(
     return tuple(claims)
 
 
-def content_claims(args: Args, sources: str) -> tuple[Claim, ...]:
+def content_claims(args: Args, sources: str, *, allows_edits: bool = False) -> tuple[Claim, ...]:
     """Return the claims of a module that writes the file ``dest`` from one of ``sources``."""
     claims = claims_on(args, "path", "dest", "mode owner group")
     if content := [(name, args[name]) for name in sources.split() if name in args]:
-        return (*claims, Claim(("path", args.get("dest")), CONTENT, content))
+        claims += (Claim(("path", args.get("dest")), CONTENT, content, allows_edits=allows_edits),)
     return claims
 
 

@@ -23,12 +23,20 @@ Without a checksum, the task downloads the file again when you change `url`, but
 new content at the same URL. A new user name or password in `url` is not a change. A new query is a
 change, so a signed URL that differs in every run needs a `checksum`.
 
-If `dest` exists and the target has no record of its URL, the task downloads the file once, and
-compares it with `dest`:
+Edits of the downloaded file stay, so a [file_line](file_line.md) task may follow a download that
+has no checksum. A file that has become empty is downloaded again.
 
-- If both are the same, the task reports no change.
-- If they differ, the task replaces `dest`. It keeps a non-empty old file as `DEST.~1~`.
-- If the server is down, a non-empty `dest` stays, and the next apply tries again.
+## Replace a file that the task never downloaded
+
+If `dest` exists, the target has no record of its URL, and the task has no checksum, the task
+downloads the file once, and compares it with `dest`. If both are the same, the task reports no
+change. If the server is down, a non-empty `dest` stays, and the next apply tries again.
+
+Before the task replaces a non-empty file that it never downloaded, with or without a checksum, it
+saves that file and reports where. The file goes to a private folder of the account that runs the
+task: below `~/.local/state/preflight-tui/replaced`, in `/var/tmp` if the account has no home
+folder, or below `%LOCALAPPDATA%\\preflight-tui\\replaced` on Windows. After 30 days, the account's
+next download from a new URL deletes the saved file.
 
 ## Download on the target or through the controller
 
@@ -76,6 +84,7 @@ from typing import Annotated, Literal, NamedTuple
 
 import msgspec
 from msgspec import Meta
+from msgspec.structs import replace
 
 from preflight.errors import ModuleError
 from preflight.events import Change
@@ -125,8 +134,8 @@ from preflight.transfers.downloads import (
 from preflight.transfers.scratch import shared_scratch
 from preflight.transfers.staging import folders_of, staged_name
 from preflight.transfers.target_files import (
-    back_up,
     diff_leftover,
+    files_of,
     has_leftover,
     inspect_path,
     open_staging_beside,
@@ -213,17 +222,19 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         accepts_encoding = "accept-encoding" in map(str.lower, self.headers)
         return Download(self.url, headers, self.sha256, is_compressed or accepts_encoding)
 
-    @property
-    def url_digest(self) -> str:
-        """Identifies the URL, without its credentials."""
-        return hashlib.sha256(str(parse_url(self.url)).encode()).hexdigest()
+    def url_digest(self, *, is_empty: bool) -> str:
+        """Identify the URL, without its credentials, and whether it has delivered an empty file."""
+        text = str(parse_url(self.url)) + ("\nempty" if is_empty else "")
+        return hashlib.sha256(text.encode()).hexdigest()
 
     def is_outdated(self, state: PathState) -> bool:
         if state.kind == "missing":
             return True
         if self.sha256:
             return state.sha256 != self.sha256
-        return state.url_digest != self.url_digest
+        # Any edit stays, unless it has left nothing of a download that had content.
+        accepted = self.url_digest(is_empty=True), self.url_digest(is_empty=state.is_empty)
+        return state.url_digest not in accepted
 
     def is_unknown(self, state: PathState) -> bool:
         """Return whether only a download can tell if the existing file is the right one."""
@@ -231,7 +242,7 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
 
     def as_downloaded(self, state: PathState) -> PathState:
         """Return the state that the file has if it came from the task's URL."""
-        return msgspec.structs.replace(state, url_digest=self.url_digest)
+        return replace(state, url_digest=self.url_digest(is_empty=state.is_empty))
 
     def permissions_for(self, state: PathState) -> Permissions:
         """Return the permissions with the number that a relative mode stands for on this target."""
@@ -261,13 +272,14 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         guard = params.permissions.guard_script(ctx)
         # A file that has the checksum is what the URL delivers, wherever it came from.
         is_apply = ctx.run.is_first_check or not ctx.dry_run
-        note = UrlNote(params.url_digest, "replace" if params.sha256 and is_apply else "read")
+        digest = params.url_digest(is_empty=params.sha256 == _EMPTY_SHA256)
+        note = UrlNote(digest, "replace" if params.sha256 and is_apply else "read")
         state = await inspect_path(params.dest, ctx, sha256=params.sha256, guard=guard, url=note)
         if not (params.is_unknown(state) and state.cannot_note) or state.is_empty:
             return state
         # This account would download the file in every apply, so the state stands in for the note.
         if ctx.is_param_edited("url", params.url):
-            return msgspec.structs.replace(state, url_digest=_EARLIER_URL)
+            return replace(state, url_digest=_EARLIER_URL)
         has_run_before = ctx.is_param_edited("url", "")  # any URL differs from an empty one
         return params.as_downloaded(state) if has_run_before else state
 
@@ -286,10 +298,13 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         if not state.link:
             expect_writable(path, state)
         origin = "of unknown origin" if params.is_unknown(state) else "from another URL"
+        if state.url_digest == params.url_digest(is_empty=False):
+            origin = "that has become empty"
         before = display_digest(state.sha256) if params.sha256 else Side(f"a file {origin}")
         after = display_digest(params.sha256) if params.sha256 else Side("a downloaded file")
+        content = content_change(path, ABSENT if missing else before, after)
         return Diff(
-            changes=[content_change(path, ABSENT if missing else before, after), *changes],
+            changes=[replace(content, moved_to=state.saved_to or msgspec.UNSET), *changes],
             implied=implied + permissions.implied_owner(path, state),
             steps={"fetch": True},
             message=f"{path} would be downloaded",
@@ -306,7 +321,10 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
     ) -> list[Change]:
         return [
             Change(
-                path=change.path, before=change.before and "another file", after="a downloaded file"
+                path=change.path,
+                before=change.before and "another file",
+                after="a downloaded file",
+                moved_to=change.moved_to,
             )
             if change.path == params.dest and params.is_private(state)
             else change
@@ -332,7 +350,8 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
                 script = ""
         hand_over, after = permissions.hand_over_script(state), None
         if diff.steps:
-            note = UrlNote(params.url_digest, "read" if outcome.is_postponed else "replace")
+            digest = params.url_digest(is_empty=outcome.sha256 == _EMPTY_SHA256)
+            note = UrlNote(digest, "replace" if outcome.sha256 else "read")
             guard = "" if script else hand_over
             after = await inspect_path(path, ctx, sha256=params.sha256, guard=guard, url=note)
             if found and has_leftover(after):
@@ -342,13 +361,16 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
             after, script = None, hand_over + script
             expect(await ctx.exec(script, short=True), f"cannot set the permissions of {path}")
         changed = found is None or bool(self.diff(params, found).changes)
+        if outcome.saved_to:
+            found = replace(state, saved_to=outcome.saved_to)
         return Applied(state=after, found=found, changed=changed, message=outcome.message)
 
 
 class _Outcome(NamedTuple):
     message: str
+    sha256: str = ""  # none if the server is down, and a file of unknown origin stays for now
     is_replaced: bool = True
-    is_postponed: bool = False  # the server is down, and a file of unknown origin stays for now
+    saved_to: str = ""
 
 
 async def _download(params: DownloadParams, state: PathState, ctx: TaskContext) -> _Outcome:
@@ -365,13 +387,13 @@ async def _download(params: DownloadParams, state: PathState, ctx: TaskContext) 
             raise error from exc
     message = f"kept {params.dest} until the next apply can compare it: {problem}"
     ctx.report_progress(message)
-    return _Outcome(message, is_replaced=False, is_postponed=True)
+    return _Outcome(message, is_replaced=False)
 
 
 async def _prepare_replacement(
     params: DownloadParams, state: PathState, actual: str, ctx: TaskContext
 ) -> _Outcome:
-    """Decide if the download with this digest replaces ``dest``, and back up an unknown file."""
+    """Decide if the download with this digest replaces ``dest``, and save an unknown file."""
     _expect_checksum(params, actual, state)
     if actual == _EMPTY_SHA256 and not params.sha256:
         problem = f"the server sent an empty file for {params.dest}"
@@ -379,14 +401,19 @@ async def _prepare_replacement(
         ctx.warn(Warn.EMPTY_DOWNLOAD.saying(f"{problem}: {fix}"))
         ctx.raise_if_refused()
     message = f"downloaded {params.dest}"
-    if params.is_unknown(state):
+    if state.kind == "file" and (state.is_empty or not state.url_digest):
         old = await inspect_path(params.dest, ctx, sha256=actual)
         if old.sha256 == actual:
-            return _Outcome(f"{params.dest} already has the downloaded content", is_replaced=False)
+            message = f"{params.dest} already has the downloaded content"
+            return _Outcome(message, actual, is_replaced=False)
         expect_file(params.dest, old)
         if old.kind == "file" and old.sha256 != _EMPTY_SHA256:
-            message += f", and kept the old file as {await back_up(old, ctx)}"
-    return _Outcome(message)
+            folder = secrets.token_hex(8)
+            saved = await files_of(ctx).save(old.real_path, folder, ctx)
+            message += f", and saved the old file for 30 days as {saved}"
+            # Without the random name, the report can group the machines that have the same diff.
+            return _Outcome(message, actual, saved_to=saved.replace(folder, "*"))
+    return _Outcome(message, actual)
 
 
 async def _via_target(params: DownloadParams, state: PathState, ctx: TaskContext) -> _Outcome:
@@ -425,7 +452,7 @@ async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskCon
                     with suppress(OSError):
                         unfinished.unlink()
         # The download is complete, so it need not be watched for further writes.
-        content = msgspec.structs.replace(await content_at(file), listed=None)
+        content = replace(await content_at(file), listed=None)
         outcome = await _prepare_replacement(params, state, content.sha256, ctx)
         if outcome.is_replaced:
             if not content.is_staged:
@@ -474,7 +501,8 @@ def _expect_checksum(params: DownloadParams, actual: str, state: PathState) -> N
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(ensured(args, "dest"), claims=content_claims(args, "url"), is_single_file=True)
+    claims = content_claims(args, "url", allows_edits=not args.get("checksum"))
+    return Effects(ensured(args, "dest"), claims=claims, is_single_file=True)
 
 
 def _intent(args: Args) -> str:

@@ -11,7 +11,10 @@ from __future__ import annotations
 
 import hashlib
 import posixpath
+from shlex import quote
 from typing import Literal, NamedTuple
+
+from preflight.scripting.posix import FLUSH
 
 # Under sudo, HOME may be another account's, which must not get folders that it cannot open. Root
 # then uses its own home folder.
@@ -32,12 +35,31 @@ pf_write() {
 pf_remove() { rm -f "$pf_note" || :; } 2>/dev/null
 """
 
+# Sets $saved to the start of the path of each folder with a file that a download has replaced.
+_FIND_SAVED = """\
+pf_dir=${pf_dir%/*}/replaced
+if pf_has_place; then saved=$pf_dir/; else saved=/var/tmp/preflight-replaced-; fi
+"""
+# A hard link needs no space, and keeps the old content because a file is replaced by renaming.
+_SAVE = """
+umask 077; folder=$saved$folder; copy=$folder/${path##*/}
+mkdir -p "${saved%/*}" && mkdir "$folder" || exit
+ln "$path" "$copy" 2>/dev/null || cp -p "$path" "$copy" || cmp -s "$path" "$copy" ||
+  { rm -rf "$folder"; exit 1; }
+flush "$copy" "$folder" "${saved%/*}"; printf %s "$copy"
+"""
+_EXPIRE = """\
+for pf_old in "$saved"*; do
+  [ ! -O "$pf_old" ] || [ -z "$(find "$pf_old" -prune -mtime +29)" ] || rm -rf "$pf_old" || :
+done 2>/dev/null
+"""
+
 
 class UrlNote(NamedTuple):
     """How an inspection treats the note of the URL that a file came from.
 
     ``replace`` writes ``digest`` if the file exists, and has the checksum that the inspection
-    expects, if any.
+    expects, if any. With a new digest, it also deletes the saved files that have expired.
     """
 
     digest: str
@@ -56,6 +78,11 @@ def note_script(kind: Literal["url", "unfinished"], path: str) -> str:
     return script
 
 
+def save_script(path: str, folder: str) -> str:
+    """Return a script that keeps the file at a real path in a new folder, and prints where."""
+    return f"{FLUSH}{_FUNCTIONS}{_FIND_SAVED}path={quote(path)} folder={folder}{_SAVE}"
+
+
 def url_script(path: str, note: UrlNote) -> str:
     """Return the lines of ``path_script`` that report the note as ``url_digest``.
 
@@ -66,5 +93,5 @@ def url_script(path: str, note: UrlNote) -> str:
     if note.mode == "replace":
         is_due = f'"$pf_text" != {note.digest}'
         script += f'if [ $kind = file ] && [ "$hash" = "$expected" ] && [ {is_due} ]; then\n'
-        script += f"  pf_text={note.digest}; pf_write $pf_text\nfi\n"
+        script += f"  pf_text={note.digest}; pf_write $pf_text\n{_FIND_SAVED}{_EXPIRE}fi\n"
     return script + 'add "url_digest=$pf_text"'

@@ -305,7 +305,7 @@ def _it_was_overwritten(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
     shared_files = bases.shared_files(inputs)
     for claim in (*values, *shared_files):
         write = task.ledger.writes.get(claim)
-        if write is None or write.step <= entry.step:
+        if write is None or write.step <= entry.step or bases.allows(inputs, claim, write.value):
             continue
         # The edits of one run are meant to go together.
         is_foreign_edit = claim in shared_files and write.run_id != entry.run_id

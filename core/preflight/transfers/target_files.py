@@ -7,10 +7,8 @@ it is no longer needed, and reports that as a change.
 
 from __future__ import annotations
 
-import itertools
 import ntpath
 import posixpath
-import re
 import shlex
 from collections.abc import Sequence
 from contextlib import suppress
@@ -28,7 +26,7 @@ from preflight.module_support.paths.inspection import (
     parse_path,
     path_script,
 )
-from preflight.module_support.script_output import assign, expect
+from preflight.module_support.script_output import expect
 from preflight.system.cancellation import run_shielded
 from preflight.transfers.content import Content
 from preflight.transfers.digests import known_digest, remember_digest
@@ -45,11 +43,6 @@ if TYPE_CHECKING:
     from preflight.notes.paths import UrlNote
 
 _CLEANUP_S = 15
-# A hard link needs no space, and keeps the old content because a file is replaced by renaming.
-_COPY_BESIDE = """
-ln "$path" "$backup" 2>/dev/null && exit
-(umask 077; cp -p "$path" "$backup") || cmp -s "$path" "$backup" || { rm -f "$backup"; exit 1; }
-"""
 
 
 class TargetFiles(Protocol):
@@ -68,8 +61,8 @@ class TargetFiles(Protocol):
         """Inspect a path; the arguments are those of :func:`path_script`."""
         ...
 
-    async def copy_beside(self, path: str, backup: str, ctx: TaskContext) -> None:
-        """Keep a file, with its permissions, under the unused name ``backup`` in its folder."""
+    async def save(self, path: str, folder: str, ctx: TaskContext) -> str:
+        """Keep a file for 30 days in a new private ``folder``, and return the path of the copy."""
         ...
 
     async def run(self, argv: Sequence[str], ctx: TaskContext) -> ExecResult:
@@ -113,9 +106,12 @@ class _PosixFiles(TargetFiles):
         remember_digest(path, state.signature, state.sha256, ctx)
         return state
 
-    async def copy_beside(self, path: str, backup: str, ctx: TaskContext) -> None:
-        result = await ctx.exec(assign(path=path, backup=backup) + _COPY_BESIDE)
-        expect(result, f"cannot keep {path} as {backup}")
+    async def save(self, path: str, folder: str, ctx: TaskContext) -> str:
+        from preflight.notes.paths import save_script
+
+        result = await ctx.exec(save_script(path, folder))
+        expect(result, f"cannot save the old {path} (to do without a copy, delete that file)")
+        return result.text
 
     async def run(self, argv: Sequence[str], ctx: TaskContext) -> ExecResult:
         return await ctx.exec(f"PATH=$PATH:/usr/sbin:/sbin\n{shlex.join(argv)}", stream=True)
@@ -164,22 +160,6 @@ async def remote_content(path: str, ctx: TaskContext) -> Content:
         sha256=state.sha256, size=size, remote_path=state.real_path, private=state.private
     )
     return content if state.mode < 0 else content.with_source_mode(state.mode, state.content)
-
-
-async def back_up(old: PathState, ctx: TaskContext) -> str:
-    """Keep a hashed file that is about to be replaced as ``NAME.~1~``, and return that path.
-
-    An earlier backup is never replaced, and is used again if it has the same content.
-    """
-    path, numbers = re.sub("/+", "/", old.real_path), itertools.count(1)
-    while True:
-        backup = f"{path}.~{next(numbers)}~"
-        found = await inspect_path(backup, ctx, sha256=old.sha256)
-        if not found.exists:
-            await files_of(ctx).copy_beside(path, backup, ctx)
-            return backup
-        if found.sha256 == old.sha256 and not found.link:
-            return backup
 
 
 async def open_staging_beside(path: str, ctx: TaskContext) -> Tree:

@@ -25,7 +25,7 @@ from typing import NamedTuple, cast
 
 from preflight.builtin_actions import rules_of
 from preflight.errors import Problem
-from preflight.interfaces.effects import EXISTENCE, Claim
+from preflight.interfaces.effects import EDITED, EXISTENCE, Claim
 from preflight.interfaces.resources import path_resource
 from preflight.module_support.builtin import Builtin
 from preflight.modules import BUILTINS, is_builtin
@@ -171,6 +171,8 @@ def _contradicts(claim: Claim, earlier: Claim, *, same_block: bool) -> bool:
     if claim.aspect == EXISTENCE:
         is_created_then_removed = bool(earlier.value) and not claim.value
         return is_created_then_removed and same_block
+    if earlier.allows_edits and claim.value == EDITED:
+        return False
     if claim.partial and earlier.partial:
         return False  # both only add members
     if claim.partial or earlier.partial:

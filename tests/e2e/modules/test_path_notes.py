@@ -1,6 +1,10 @@
 """A machine knows which URL a file came from, and which path a command has left unfinished."""
 
+import hashlib
+import json
+import os
 import shutil
+import time
 
 import pytest
 
@@ -8,6 +12,8 @@ from tests.support.content import CHECKSUM, FILM, web
 from tests.support.site import Site
 
 __all__ = ["web"]
+
+ALLOW_EMPTY = {"warnings": {"empty_download": "ignore"}}
 
 
 @pytest.fixture
@@ -19,6 +25,14 @@ def download(site, url, **params):
     site.playbook({"download": {"url": url, "dest": str(site.folder / "video"), **params}})
 
 
+def saved_files(site):
+    return sorted(site.folder.glob("home/.local/state/preflight-tui/replaced/*/*"))
+
+
+def saved(site):
+    return sorted(file.read_text() for file in saved_files(site))
+
+
 def as_colleague(site):
     shutil.rmtree(site.folder / ".preflight")
 
@@ -28,10 +42,10 @@ def test_existing_file_is_downloaded_once_and_a_new_url_replaces_it(site, web):
     download(site, f"{web.url}/1")
     site.run("check", "site.yml", "--exit-code", code=4)
     assert web.requests == []
-    assert "video.~1~" in site.apply("-v")
+    assert "preflight-tui/replaced/*/video" in site.apply()
     site.write("video", "edited")
     site.apply()
-    assert (site.read("video"), site.read("video.~1~"), len(web.requests)) == ("edited", "old", 1)
+    assert (site.read("video"), saved(site), len(web.requests)) == ("edited", ["old"], 1)
     as_colleague(site)
     download(site, f"{web.url}/missing")
     site.apply(code=1)
@@ -41,6 +55,41 @@ def test_existing_file_is_downloaded_once_and_a_new_url_replaces_it(site, web):
     assert (site.folder / "video").read_bytes() == FILM
     download(site, f"{web.url}/2".replace("//", "//user:rotated@"))
     site.run("check", "site.yml", "--exit-code")
+
+
+def test_saved_file_stays_for_30_days(site, web):
+    os.utime(site.write("video", "old"), (0, 0))
+    download(site, web.url)
+    site.apply()
+    (file,) = saved_files(site)
+    for days, expected in ((29.9, ["old"]), (30.1, [])):
+        os.utime(file.parent, (time.time() - days * 86_400,) * 2)
+        download(site, f"{web.url}/{days}")
+        site.apply()
+        assert saved(site) == expected
+
+
+def test_file_that_was_downloaded_empty_is_not_downloaded_again(site, web):
+    download(site, f"{web.url}/empty")
+    site.write(
+        "preflight.yml", json.dumps({**json.loads(site.read("preflight.yml")), **ALLOW_EMPTY})
+    )
+    site.apply()
+    site.run("check", "site.yml", "--exit-code")
+    site.write("video", "edited")
+    site.run("check", "site.yml", "--exit-code")
+
+
+@pytest.mark.parametrize("has_checksum", [False, True])
+def test_line_may_follow_a_download_without_a_checksum(site, web, has_checksum):
+    checksum = {"checksum": hashlib.sha256(b"a=1\n").hexdigest()} if has_checksum else {}
+    path = str(site.folder / "conf")
+    fetch = {"download": {"url": f"{web.url}/settings", "dest": path, **checksum}}
+    site.playbook(fetch, {"file_line": {"path": path, "line": "b=2"}})
+    assert ("conflicting_tasks" in site.apply()) == has_checksum
+    assert site.read("conf") == "a=1\nb=2\n"
+    assert ("may have been undone" in site.run("status")) == has_checksum
+    site.run("check", "site.yml", "--exit-code", code=4 if has_checksum else 0)
 
 
 def download_and_restart(site, url):
@@ -55,7 +104,7 @@ def test_same_file_without_a_note_restarts_nothing(site, web, flags):
     download_and_restart(site, web.url)
     site.apply(*flags)
     site.run("check", "site.yml", "--exit-code")
-    assert (site.read("log"), site.read("video.~1~"), len(web.requests)) == (None, None, 1)
+    assert (site.read("log"), saved(site), len(web.requests)) == (None, [], 1)
 
 
 def test_account_without_a_place_for_notes_downloads_each_url_once(site, web):
@@ -68,7 +117,7 @@ def test_account_without_a_place_for_notes_downloads_each_url_once(site, web):
     download_and_restart(site, f"{web.url}/1")
     site.apply()
     site.apply()
-    assert (site.read("log"), site.read("video.~1~"), len(web.requests)) == ("restart\n", "old", 1)
+    assert (site.read("log"), saved(site), len(web.requests)) == ("restart\n", ["old"], 1)
     download_and_restart(site, f"{web.url}/2")
     site.apply()
     as_colleague(site)

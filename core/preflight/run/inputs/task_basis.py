@@ -29,7 +29,7 @@ from msgspec.structs import replace
 from preflight.builtin_actions import folder_rules
 from preflight.errors import PreflightError
 from preflight.events.types import Basis
-from preflight.interfaces.effects import CONTENT, Effects, Touch
+from preflight.interfaces.effects import CONTENT, EDITED, Effects, Touch
 from preflight.parsing.nested import as_dict, as_list, texts_in
 from preflight.plan.inventory_reads import may_read_inventory
 from preflight.project.inventory.hosts import Host
@@ -139,6 +139,15 @@ class BasisDigests:
                 if not claim.partial:
                     found[digest([claim.subject, claim.aspect])] = digest(value)
         return found | dict.fromkeys(sorted(map(digest, marks)), "")
+
+    def allows(self, inputs: TaskInputs, aspect: str, value: str) -> bool:
+        """Return whether another task's entry in :meth:`claims` is an edit that a task accepts."""
+        digest = self._digests.of_value
+        return value == digest([EDITED, dict[str, object]()]) and any(
+            claim.allows_edits and digest([claim.subject, claim.aspect]) == aspect
+            for effects in _item_effects(inputs)
+            for claim in effects.claims or ()
+        )
 
     def watched(self, inputs: TaskInputs) -> list[str]:
         """Return the digests of the marks after which a task may no longer be up to date."""

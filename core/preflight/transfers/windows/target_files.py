@@ -100,8 +100,10 @@ class WindowsFiles:
         answer = await ctx.call(*inspection_of(path, sha256, known, url=url))
         return parse_inspection(path, answer, ctx)
 
-    async def copy_beside(self, path: str, backup: str, ctx: TaskContext) -> None:
-        await ctx.call(script("file-backup"), {"path": path, "backup": backup})
+    async def save(self, path: str, folder: str, ctx: TaskContext) -> str:
+        return str(
+            (await ctx.call(script("file-backup"), {"path": path, "folder": folder}))["path"]
+        )
 
     async def run(self, argv: Sequence[str], ctx: TaskContext) -> ExecResult:
         return await run_program(argv[0], argv[1:], ctx)

@@ -5,6 +5,7 @@ import shutil
 import signal
 import ssl
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -61,24 +62,63 @@ async def test_failure_keeps_the_old_file(bench, web, film, via, path, message):
 
 
 @both_ways
+@pytest.mark.parametrize("checksum", [None, CHECKSUM], ids=["plain", "checksum"])
 @pytest.mark.parametrize("old", [b"", b"another film", FILM], ids=["empty", "other", "same"])
-async def test_file_of_unknown_origin_is_downloaded_once(bench, web, film, via, old):
+async def test_file_of_unknown_origin_is_downloaded_once(bench, web, film, via, old, checksum):
     film.parent.mkdir()
     film.write_bytes(old)
     film.chmod(0o600)
-    earlier, backup = (film.with_name(f"{film.name}.~{number}~") for number in (1, 2))
-    earlier.write_text("an earlier backup")
-    args = {"url": web.url, "dest": str(film), "via": via}
-    assert (await bench.check("download", **args)).needs_change
+    args = {"url": web.url, "dest": str(film), "via": via, "checksum": checksum}
     result = await bench.apply("download", **args)
     assert not (await bench.check("download", **args)).needs_change
-    assert (film.read_bytes(), result.changed, len(web.requests)) == (FILM, old != FILM, 1)
-    assert earlier.read_text() == "an earlier backup"
+    assert (film.read_bytes(), os.listdir(film.parent)) == (FILM, [film.name])
+    if not checksum:
+        assert (result.changed, len(web.requests)) == (old != FILM, 1)
+    assert ("saved" in result.message) == (old == b"another film")
     if old == b"another film":
-        assert (backup.read_bytes(), backup.stat().st_mode & 0o777) == (old, 0o600)
-        assert str(backup) in result.message
-        backup.unlink()
-    assert set(film.parent.iterdir()) == {film, earlier}
+        saved = Path(result.message.partition(" days as ")[2])
+        assert (saved.read_bytes(), saved.parent.stat().st_mode & 0o777) == (old, 0o700)
+        assert saved.match(result.check.redacted[0].moved_to)
+
+
+async def test_file_that_cannot_be_saved_is_not_replaced(bench, web, tmp_path, monkeypatch):
+    disk, video = tmp_path / "disk", tmp_path / "video"
+    disk.mkdir()
+    video.write_bytes(b"old" * 50_000)
+    mount = ["mount", "-t", "tmpfs", "-o", "size=64k", "none", disk]
+    if subprocess.run(mount, capture_output=True, check=False).returncode:
+        pytest.skip("nothing can be mounted here")
+    try:
+        monkeypatch.setenv("XDG_STATE_HOME", str(disk))
+        with pytest.raises(ModuleError, match=r"cannot save the old .*No space left"):
+            await bench.apply("download", url=web.url, dest=str(video))
+        assert (video.stat().st_size, shutil.disk_usage(disk).used) == (150_000, 0)
+        video.write_text("small")
+        await bench.apply("download", url=web.url, dest=str(video))
+        assert [file.read_text() for file in disk.glob("*/replaced/*/video")] == ["small"]
+    finally:
+        subprocess.run(["umount", "--lazy", disk], check=True)
+
+
+async def test_account_without_a_home_saves_the_file_in_var_tmp(bench, web, tmp_path, monkeypatch):
+    video = tmp_path / "video"
+    video.write_text("old")
+    monkeypatch.setenv("XDG_STATE_HOME", "/dev/null")
+    result = await bench.apply("download", url=web.url, dest=str(video))
+    saved = Path(result.message.partition(" days as ")[2])
+    assert saved.match("/var/tmp/preflight-replaced-*/video")
+    found = saved.read_text(), saved.parent.stat().st_mode & 0o777
+    shutil.rmtree(saved.parent)
+    assert found == ("old", 0o700)
+
+
+@both_ways
+async def test_emptied_file_is_downloaded_again(bench, web, film, via):
+    args = {"url": web.url, "dest": str(film), "via": via}
+    await bench.apply("download", **args)
+    film.write_text("")
+    await bench.converge("download", **args)
+    assert (film.read_bytes(), len(web.requests)) == (FILM, 2)
 
 
 async def test_same_file_of_unknown_origin_still_gets_its_mode(bench, web, tmp_path):

@@ -75,9 +75,10 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     is_foreign: bool = False  # ``cannot_chmod``, whatever earlier tasks of a dry run would change
     cannot_chown: bool = False
 
-    # What the module ``file`` concludes after the inspection.
+    # What the modules ``file`` and ``download`` conclude after the inspection.
     becomes_executable: bool = False  # as its source is
     is_held_back: bool = False  # its source is an older version
+    saved_to: str = ""  # where it was kept when it was replaced
 
     @property
     def exists(self) -> bool:

@@ -1,17 +1,9 @@
-# Copy a file to a new name. The copy gets the file's access rules, and not those of its folder.
+# Copy a file into a new folder in the account's profile, whose private access rules the copy inherits.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# include: path-note
 
-[IO.File]::Copy($Params.path, $Params.backup)
-if ($PSVersionTable.PSEdition -eq 'Desktop') {
-    try {
-        $rules = [IO.File]::GetAccessControl($Params.path, 'Access').GetSecurityDescriptorBinaryForm()
-        $acl = [IO.File]::GetAccessControl($Params.backup, 'Access')
-        $acl.SetSecurityDescriptorBinaryForm($rules, 'Access')
-        [IO.File]::SetAccessControl($Params.backup, $acl)
-    }
-    catch {
-        # FAT has no rules, and a share may forbid changing them.
-        $Error.Clear()
-    }
-}
+$folder = [IO.Directory]::CreateDirectory((Get-StatePath 'replaced' $Params.folder)).FullName
+$copy = [IO.Path]::Combine($folder, [IO.Path]::GetFileName($Params.path))
+[IO.File]::Copy($Params.path, $copy)
+Send-PreflightResult @{ path = $copy }

@@ -54,6 +54,14 @@ if ($Params.url) {
     if ($Params.url.mode -eq 'replace' -and $state.kind -eq 'file' -and $state.sha256 -eq $Params.sha256 -and $state.url_digest -ne $Params.url.digest) {
         $state.url_digest = $Params.url.digest
         Write-PathNote 'url' $path $state.url_digest
+        try {
+            ([IO.DirectoryInfo](Get-StatePath 'replaced' '')).GetDirectories() |
+                Where-Object { $_.LastWriteTimeUtc -lt [DateTime]::UtcNow.AddDays(-30) } | Remove-Item -Recurse -Force
+        }
+        catch {
+            # No download has saved a file, or the file is in use.
+            $Error.Clear()
+        }
     }
 }
 if ($Params.sha256 -and $state.sha256 -ne $Params.sha256) {

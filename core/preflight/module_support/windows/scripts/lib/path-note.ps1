@@ -1,11 +1,15 @@
 # The account's notes about single paths, as in notes/paths.py. A note that cannot be read or written fails nothing.
-function Get-PathNoteFile([string]$Kind, [string]$Path) {
+function Get-StatePath([string]$Folder, [string]$Name) {
     if (-not $env:LOCALAPPDATA) { throw 'the account has no profile' }
+    [IO.Path]::Combine($env:LOCALAPPDATA, 'preflight-tui', $Folder, $Name)
+}
+
+function Get-PathNoteFile([string]$Kind, [string]$Path) {
     $full = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($Path)
     $bytes = [Text.Encoding]::UTF8.GetBytes($full.Replace('/', '\').TrimEnd('\').ToLowerInvariant())
     $hash = (New-Object -TypeName System.Security.Cryptography.SHA256CryptoServiceProvider).ComputeHash($bytes)
     $name = [BitConverter]::ToString($hash, 0, 16).Replace('-', '').ToLowerInvariant()
-    [IO.Path]::Combine($env:LOCALAPPDATA, 'preflight-tui', 'paths', "$Kind-$name")
+    Get-StatePath 'paths' "$Kind-$name"
 }
 
 # Return the note's text, or $null if there is no note.
