@@ -26,6 +26,7 @@ COMMITS = {
     "0.15.0": "a2cfbba",
     "0.16.0": "90f352d",
     "0.17.0": "77cfaa9",
+    "0.18.0": "36abdc6",
 }
 _ALL_COMMITS = {"0.4.0": "368f33d", **COMMITS}  # the first lacks what most tests need
 PREVIOUS = [*COMMITS][-1]

@@ -5,16 +5,13 @@ The real release writes each store in the test, because most of them name a port
 
 import json
 import shutil
-import threading
-from contextlib import contextmanager
-from functools import partial
-from http.server import HTTPServer, SimpleHTTPRequestHandler
 from pathlib import Path
 
 import pytest
 
 from preflight.history.changes.database import query_changes
 from tests.support.releases import Release
+from tests.support.served_folder import served_folder
 from tests.support.site import Site, sh
 from tests.support.ssh_fixtures import servers as servers
 from tests.support.sshd import sshd
@@ -23,17 +20,6 @@ from tests.support.sshd import sshd
 @pytest.fixture(scope="module")
 def release(tmp_path_factory):
     return Release("0.17.0", tmp_path_factory.mktemp("release"))
-
-
-@contextmanager
-def served_folder(folder):
-    handler = partial(SimpleHTTPRequestHandler, directory=folder)
-    with HTTPServer(("127.0.0.1", 0), handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        try:
-            yield f"http://127.0.0.1:{server.server_port}"
-        finally:
-            server.shutdown()
 
 
 def run_old(release, site, *args, code=0):
