@@ -331,7 +331,7 @@ def test_upgrade_steps_and_then_internals_come_after_the_other_pages(query: str)
 
 
 def test_number_of_a_release_opens_its_upgrade_steps() -> None:
-    assert headings(in_a_pipe("0.18"))[0].endswith("Upgrade to 0.18.0")
+    assert headings(in_a_pipe("0.19"))[0].endswith("Upgrade to 0.19.0")
 
 
 def test_number_of_an_earlier_release_points_to_the_changelog() -> None:
