@@ -132,6 +132,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     forecast: FileForecast | None = None
     needs_restart: bool | None = None
     cannot_tell: bool = False
+    sshd_lines: Sequence[tuple[str, str]] = ()  # paths and lines that sshd must use for all logins
     to_send_bytes: int = 0  # the most file content that the apply uploads; no review binds it
     to_update_bytes: int = 0  # the share of that which old versions may reduce by an unknown amount
     to_save_bytes: int = 0  # the share that reuse and compression are expected to save
@@ -182,7 +183,7 @@ class ReviewGate:
         """Add a source that a plugin has chosen for ``dest`` to the review, or allow it."""
 
 
-async def _do_nothing() -> None:
+async def _do_nothing(*_: object) -> None:
     pass
 
 
@@ -215,6 +216,7 @@ class PipelineHooks(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     on_source: Callable[[str, Path], None] = lambda _name, _path: None  # called before it is read
     before_change: Callable[[], Awaitable[None]] = _do_nothing  # see Builtin.stages
     after_upload: Callable[[], Awaitable[None]] = _do_nothing  # the same, but maybe hours later
+    before_write: Callable[[str], Awaitable[None]] = _do_nothing  # gets a path that no check named
     on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
     on_still_pending: Callable[[], None] = lambda: None  # the next check will find work again
     seconds_left: Callable[[], float] = lambda: float("inf")  # until the task's timeout

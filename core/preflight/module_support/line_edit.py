@@ -169,16 +169,22 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         # A loop keeps the results of its items, which must not each hold a copy of the file.
         return Edited(data if content == data else content, warnings)
 
-    def own_lines(self, text: str) -> Sequence[int]:
-        """Return the indexes of the lines that the edit has written, given its result."""
+    def lines_above_headings(self, text: str) -> list[str]:
+        """Return the settings that the edit has put above the first heading, given its result."""
+        if self.format is None or self.absent:
+            return []
         lines: list[str] = _LINE.findall(text)
         if self.marker:
             positions = self._marker_positions(lines)
-            return range(positions[0] + 1, positions[-1]) if positions else ()
-        place = self._place(lines, self._matching(lines)) if self.line and not self.match else None
-        wanted = (self.replace or self.line).strip()
-        candidates = place.lines if place else range(len(lines))
-        return [index for index in candidates if lines[index].strip() == wanted]
+            own = range(positions[0] + 1, positions[-1]) if positions else ()
+        else:
+            has_place = self.line and not self.match
+            place = self._place(lines, self._matching(lines)) if has_place else None
+            wanted = (self.replace or self.line).strip()
+            candidates = place.lines if place else range(len(lines))
+            own = [index for index in candidates if lines[index].strip() == wanted]
+        top = Layout(self.format, lines).sections[0].lines
+        return [lines[index].strip() for index in own if index in top and keyword_of(lines[index])]
 
     def block_in(self, text: str) -> str | None:
         """Return the :func:`normal_block` between the markers, or ``None`` if there are none."""
@@ -587,11 +593,11 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         if self.format.heading.match(first) or (self.block and _first_word(first) == "Host"):
             if self.after or self.before:
                 return None
-            return Place(range(len(lines)), layout.for_heading(first))
+            return Place(range(len(lines)), layout.for_heading(first, self._section_keywords()))
         if self.after or self.before:
             return self._anchored_place(lines, layout)
         if heading := self._playbook_heading():
-            return layout.under(heading)
+            return layout.under(heading, {keyword_of(first)})
         old = [i for i, line in enumerate(lines) if self._is_old_line(line, selected)]
         place = layout.for_indented(old) if first[:1].isspace() else layout.general()
         if place.is_general and old and self._names_old_value([lines[index] for index in old]):
@@ -599,6 +605,11 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             if not self._choose(lines, place.lines, found):
                 return Place(old, old[-1] + 1)
         return place
+
+    def _section_keywords(self) -> set[str]:
+        """Return what a new section sets. The lines for a bare heading are in other edits."""
+        texts = [self.block] if self.block else [each.line or each.block for each in self.others()]
+        return {keyword_of(line) for text in texts for line in text.splitlines()}
 
     def _names_old_value(self, old_lines: list[str]) -> bool:
         """Return whether the pattern is for one value, and not for a default or for any value."""

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from preflight.system.patterns import lazy_pattern
@@ -164,14 +164,14 @@ class Layout:
         heading = "" if is_open else self.format.last_heading
         return Place(lines, len(self._lines), heading, is_general=True)
 
-    def under(self, heading: str) -> Place:
+    def under(self, heading: str, keywords: Collection[str] = ()) -> Place:
         """Return the place of the lines under a heading, which may be missing or repeated."""
         if self.format.general.match(heading):
             return self.general()
         wanted = normal_heading(heading)
         sections = [each for each in self.sections if normal_heading(each.heading) == wanted]
         if not sections:
-            return Place((), self.for_heading(heading), heading)
+            return Place((), self.for_heading(heading, keywords), heading)
         lines = [index for each in sections for index in each.lines]
         return Place(lines, self._end_of(sections[-1]))
 
@@ -199,16 +199,24 @@ class Layout:
         below_top = [index for index in old_lines if index not in self.sections[0].lines]
         return self.around(below_top[-1] if below_top else len(self._lines) - 1)
 
-    def for_heading(self, heading: str) -> int:
-        """Return where a new section goes: at the end, but above values that would override it."""
-        last, end = self.sections[-1], len(self._lines)
+    def for_heading(self, heading: str, keywords: Collection[str] = ()) -> int:
+        """Return where a new section goes: at the end, but above values that would override it.
+
+        Those are a final general section, and any other one that has one of the ``keywords``.
+        """
+        end = len(self._lines)
         is_overridden = self.format.keeps_first_value and self.format.last_heading
-        if not (is_overridden and last.heading and last.is_general):
+        if not is_overridden or self.format.general.match(heading):
             return end
-        position = self._above_markers(0, last.lines.start)
-        first = next(filter(has_effect, self._lines[position:]))
-        keeps_meaning = self.format.heading.match(first) and not self.format.general.match(heading)
-        return position if keeps_meaning else end
+        for section in self.sections[1:]:
+            settings = {self.format.single_keyword(self._lines[i]) for i in section.lines[1:]}
+            competes = not (settings - {""}).isdisjoint(keywords)
+            if section.is_general and (competes or section is self.sections[-1]):
+                position = self._above_markers(0, section.lines.start)
+                first = next(filter(has_effect, self._lines[position:]))
+                if self.format.heading.match(first):  # or else that line would join the new section
+                    return position
+        return end
 
     def stranded_in(self, edited: Layout) -> list[tuple[str, str]]:
         """Return each heading and setting that an edit parts, by removing only the heading."""

@@ -44,8 +44,9 @@ In the following files, the lines under a heading apply only to some logins, hos
 | a Raspberry Pi's `config.txt` under `boot/` | `[pi4]` | under a final `[all]` |
 
 A file with another name and a line such as `Match User kiosk` is divided like `sshd_config`.
-The task adds a missing final heading, and puts a new `Host` above a final `Host *`, so that hosts
-keep their own values. One rule decides where it looks for the old line, and adds new text:
+The task adds a missing final heading, and puts a new `Host` above a `Host *` that is last or sets
+the same keyword, so that hosts keep their own values. One rule decides where it looks for the old
+line, and adds new text:
 
 1. With `after` or `before`, in the section at that position, as in `after: Match User kiosk`.
 2. If the text is indented, or follows a heading in the same loop, under the playbook's preceding
@@ -184,7 +185,7 @@ from preflight.module_support.paths.inspection import (
     unless_prepared,
 )
 from preflight.module_support.paths.permissions import Permissions
-from preflight.module_support.sections import format_of, has_effect
+from preflight.module_support.sections import SSHD, format_of, has_effect
 from preflight.module_support.trial import Machine, Trial
 from preflight.redaction import has_secret, redact_content, without_context
 from preflight.system.patterns import lazy_pattern
@@ -358,6 +359,9 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
             in_file = state.edit.block_in(text_of(state.file.content or b""))
             for warning in await erased_block(state.params.path, args, in_file, ctx):
                 ctx.warn(warning)
+        if state.edit.format is SSHD:
+            lines = state.edit.lines_above_headings(text_of(state.edited.content))
+            return msgspec.structs.replace(result, sshd_lines=[(state.path, it) for it in lines])
         return result
 
     async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:

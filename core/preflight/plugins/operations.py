@@ -337,6 +337,8 @@ class OperationServer:
             raise RpcError(OP_FAILED, "copy: a dry run changes nothing: use compare")
         if ctx.dry_run and operation.writes:
             await guard_write(request.method, params.path, ctx)
+        elif operation.writes:
+            await ctx.pipeline.before_write(params.path)
         if operation.extension:
             self._activity.count(operation.extension)
         if isinstance(params, PutFileParams) and permissions_of(params):

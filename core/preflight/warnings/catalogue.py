@@ -905,15 +905,17 @@ class Warn(WarningName):
     """
 
     SETTING_WITHOUT_EFFECT = Declared("setting_without_effect", Default.ERROR, Topic.FILES)
-    """sshd would ignore a line that `file_line` sets, because it uses [another line with that
-    keyword](modules/file_line.md#edit-one-section-of-an-ini-file-or-sshd_config), such as one in
-    `sshd_config.d/50-cloud-init.conf`. You get only a warning if a later task may change that line,
-    or if you set `match` and both lines are in the same file. Included files are not read on
-    Windows. You also get the error if a task would add a second line to a Raspberry Pi's
-    `cmdline.txt`, of which only the first is read.
+    """`sshd -T` shows that sshd ignores a line that `file_line` sets for all logins. sshd may use
+    another line with that keyword, such as one in `sshd_config.d/50-cloud-init.conf`, or may not
+    include the file. sshd is asked after the machine's last task, or before a handler for sshd that
+    only other handlers follow. The line stays in its file. A dry run with pending changes cannot
+    tell. Lines under a `Match` are not checked, and nothing is checked on Windows.
 
-    **Fix:** Set the value in the line that sshd uses. In `cmdline.txt`, use the `regex` and
-    `replace` that the message shows.
+    You also get the error if a task would add a second line to a Raspberry Pi's `cmdline.txt`, of
+    which only the first is read.
+
+    **Fix:** Set the value in the line that sshd uses, or add the `Include`. In `cmdline.txt`, use
+    the `regex` and `replace` that the message shows.
     """
 
     SHARED_BLOCK_MARKER = Declared("shared_block_marker", Default.GUARD, Topic.FILES)
@@ -927,8 +929,12 @@ class Warn(WarningName):
     SSHD_CONFIG_REJECTED = Declared("sshd_config_rejected", Default.GUARD, Topic.FILES)
     """`sshd -t` accepted its configuration before a task changed `sshd_config` or a file in
     `sshd_config.d`, and rejects it afterwards. sshd would not start again, so the old files are
-    restored. A loop is checked after its last item. Nothing is checked on Windows, or if sshd is
-    not installed.
+    restored. A loop is checked after its last item, or when it is cancelled. A missing host key is
+    accepted until a handler for sshd runs, or the last task has ended.
+
+    Changes that a command makes are not restored, and nothing can be restored over a lost
+    connection. A `service` handler for sshd therefore also fails while sshd rejects its
+    configuration. Nothing is checked on Windows, or if sshd is not installed.
 
     **Fix:** Correct the line that sshd reports. Put lines that need each other into one task.
     """

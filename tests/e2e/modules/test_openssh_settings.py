@@ -1,53 +1,18 @@
 """OpenSSH's own programs judge what ``file_line`` does to their configuration."""
 
-import os
 import random
-import subprocess
 from itertools import count
 
 import pytest
 
 from preflight.module_support.line_edit import LineEdit, Preceding
 from preflight.module_support.sections import SSH_CLIENT, SSHD
-from tests.support import sshd as server
 from tests.support.site import Site
-from tests.support.waiting import TIMEOUT_S
+from tests.support.sshd_config import Server, needs_sshd, output_of, values
 
-SKIP_REASON = server.accounts_skip_reason() if os.getuid() == 0 else server.sshd_skip_reason()
-pytestmark = pytest.mark.skipif(bool(SKIP_REASON), reason=SKIP_REASON)
+pytestmark = needs_sshd
 
-# As root, sshd needs a folder in /run.
-PRIVATE_RUN = 'mount -t tmpfs -o mode=755 run /run && mkdir -m 755 /run/sshd && exec "$@"'
-PREFIX = ["unshare", "--mount", "sh", "-c", PRIVATE_RUN, "sh"] if os.getuid() == 0 else []
 NO_PASSWORDS = "PasswordAuthentication no"
-
-
-def output_of(*command):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
-    assert done.returncode == 0, done.stderr
-    return done.stdout.splitlines()
-
-
-def values(lines, keyword):
-    return [line.split(" ", 1)[1] for line in lines if line.startswith(f"{keyword.lower()} ")]
-
-
-class Server:
-    """A copy of sshd's configuration that includes its drop-ins."""
-
-    def __init__(self, folder):
-        self.path, self.key = folder / "sshd_config", folder / "key"
-        self.drop_ins = folder / "sshd_config.d"
-        self.drop_ins.mkdir()
-        self.include = f"Include {self.drop_ins}/*.conf\n"
-        output_of("ssh-keygen", "-qt", "ed25519", "-N", "", "-f", self.key)
-
-    def uses(self, keyword, user="other"):
-        options = ["-f", self.path, "-h", self.key, "-C", f"user={user},host=pc,addr=127.0.0.1"]
-        return values(output_of(*PREFIX, server.SSHD, "-T", *options), keyword)
-
-    def edit(self, line, path=None, **params):
-        return {"file_line": {"path": str(path or self.path), "line": line, **params}}
 
 
 @pytest.fixture
@@ -170,3 +135,26 @@ def test_reviewed_loop_sets_the_values_of_its_own_match(sshd, site):
     site.run("apply", "--reviewed", "review.json")
     used = [sshd.uses("passwordauthentication", user) for user in ("kiosk", "other")]
     assert used == [["no"], ["yes"]]
+
+
+@pytest.mark.parametrize(
+    "tasks",
+    [
+        [{"file_line": {"block": "Host lobby\n  User pi\n"}}],
+        [{"file_line": {"line": "{{ item }}"}, "for_each": ["Host lobby", "  User pi"]}],
+    ],
+    ids=["block", "loop"],
+)
+def test_new_host_goes_above_leading_defaults_with_its_keyword(tmp_path, site, tasks):
+    path = tmp_path / "ssh_config"
+    path.write_text("Host *\n  User admin\nHost hall\n  Port 2200\n")
+    site.playbook(*({**it, "file_line": {**it["file_line"], "path": str(path)}} for it in tasks))
+    site.apply()
+    users = [values(output_of("ssh", "-G", "-F", path, host), "user") for host in ("lobby", "hall")]
+    assert users == [["pi"], ["admin"]]
+
+
+def test_new_pattern_stays_below_the_hosts_if_no_default_competes():
+    text = "Host *\n  Compression yes\nHost hall\n  User own\n"
+    edit = LineEdit(block="Host h*\n  User pi", marker="# {mark}", format=SSH_CLIENT)
+    assert edit.apply(text.encode()).content.decode().startswith(text)

@@ -28,6 +28,11 @@ class FirstCheck(SilentPass):
         super().__init__(plan, context, rendered)
         self._barriers = barriers
 
+    async def _run_tasks(self) -> None:
+        await super()._run_tasks()
+        if self.is_up_to_date:  # no other pass follows
+            await self._sshd.report_settings(self.context, has_pending_changes=False)
+
     async def _perform(self, task_run: TaskRun, spec: TaskSpec, index: int) -> Status:
         if not spec.throttle:
             return await super()._perform(task_run, spec, index)

@@ -55,6 +55,11 @@ class ReportedPass(TaskPass):
                 for index, spec in enumerate(self._plan.tasks):
                     await background.run(spec, partial(run, index, spec))
 
+        await self._sshd.end_guard(self.context)
+        if self.outcomes.status == "ok":  # otherwise a task that would cure a line may not have run
+            is_pending = self.context.dry_run and bool(self._unapplied or self.outcomes.changed)
+            await self._sshd.report_settings(self.context, has_pending_changes=is_pending)
+
     def _review(self, context: TargetContext, inputs: TaskInputs) -> TaskReview:
         if context.dry_run:
             return RecordingReview(context, inputs, self._target_review.pending)

@@ -19,6 +19,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
+from preflight.run.sshd.judge import SshdJudge
 from preflight.run.state.model import PartialApply, UnfinishedWork
 from preflight.run.target.outcomes import Outcomes
 from preflight.run.target.prefetch import CheckPrefetcher
@@ -48,6 +49,7 @@ class TaskPass:
         self._unapplied: set[Touch] = set()
         self._unfinished = UnfinishedWork()
         self._left_out: list[NamedWarning] = []
+        self._sshd = SshdJudge(plan.tasks)
         context.results.update(absent_results(plan.tasks, plan.earlier_statuses))
 
     async def run(self) -> None:
@@ -75,6 +77,7 @@ class TaskPass:
             earlier=self._half_applied(spec),
             lost_commands=self._unfinished.lost_commands.get(spec.key, ()),
             review=self._review(context, inputs),
+            sshd=self._sshd,
         )
         status = await self._perform(task_run, spec, index)
         self._prefetcher.task_ended(index, task_run, status)

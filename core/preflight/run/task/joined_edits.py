@@ -138,7 +138,11 @@ class JoinedEdits:
         (result,) = results
         if (check := result.check) is None:
             return result
-        shown = CheckResult(needs_change=check.needs_change, with_lines=changes_of_item(check, ctx))
+        shown = CheckResult(
+            needs_change=check.needs_change,
+            with_lines=changes_of_item(check, ctx),
+            sshd_lines=check.sshd_lines,
+        )
         return replace(result, check=shown)
 
     async def _recover(

@@ -9,7 +9,8 @@ change. A dry run, or a task with nothing to change, goes from the check straigh
 The ``review`` binds and approves, the ``journal`` saves what a later run must know, and the
 ``scheduler`` decides which items reach the module together and which wait for each other. The
 ``reporter`` turns the results into events, which is where a loop differs from a single task.
-Commands and the batches of a plugin's loop take no lock.
+Commands and the batches of a plugin's loop take no lock. ``sshd`` undoes an apply after which
+the SSH server would not start.
 """
 
 from __future__ import annotations
@@ -35,6 +36,7 @@ from preflight.interfaces.sudo import KeepsSudoShells
 from preflight.interfaces.target import NextChecks
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.task_review import TaskReview
+from preflight.run.sshd.judge import TaskJudge
 from preflight.run.task.item_reporter import ItemReporter
 from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler, Turn
 from preflight.run.task.journal import TaskJournal
@@ -57,6 +59,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     scheduler: ItemScheduler
     reporter: ItemReporter
     waits: TaskWaits
+    sshd: TaskJudge
     tell_rollout: Callable[[Sequence[ItemResult]], Awaitable[bool]] | None
     """Returns whether the rollout kept the task waiting, which outdates its check."""
     checks_after: Callable[[TaskContext], NextChecks | None] | None
@@ -90,10 +93,13 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             self.scheduler.outdate_checks()
             await self._guard_plugin_config()
         if to_apply := sorted(self.to_apply):
+            await self.sshd.before_apply(self.ctx)
+            self._fail_for_warnings()
             await self.journal.begin_apply(to_apply)
             try:
                 await self.journal.wait_for_record()
-                await self.scheduler.apply(to_apply, self._lock_and_apply, self.applied)
+                async with self.sshd.applying(self.ctx):
+                    await self.scheduler.apply(to_apply, self._lock_and_apply, self.applied)
             except BaseException:
                 self.journal.interrupted(self.to_apply - self.scheduler.started)
                 raise
@@ -140,6 +146,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             raise error
 
     def _checked(self, result: ItemResult) -> None:
+        self.sshd.record_lines(result, self.ctx)
         result = self.review.record_check(result)
         if self.tell_rollout and result.failure is None:
             # The state and the forecast of each item may hold a whole file.
@@ -150,6 +157,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         if may_change and not self.ctx.dry_run:
             self.to_apply.add(result.index)
             self.journal.item_queued(result)
+            self.sshd.item_queued(result)
             self.reporter.queued(result)
         else:
             self.reporter.checked(result)
@@ -215,5 +223,6 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     def applied(self, result: ItemResult) -> None:
         if result.changed and result.failure is None:
             self.changed.add(result.index)
+        self.sshd.record_lines(result, self.ctx)
         self.journal.item_applied(result)
         self.reporter.applied(result)

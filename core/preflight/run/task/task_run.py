@@ -41,6 +41,7 @@ from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
 from preflight.run.review.task_review import TaskReview
+from preflight.run.sshd.judge import SshdJudge, TaskJudge
 from preflight.run.state.model import PartialApply
 from preflight.run.task.check_batching import PreparedCheck, TaskChecks
 from preflight.run.task.dry_run import classify_failure
@@ -67,6 +68,7 @@ class TaskRun:
     - ``earlier``: how far an earlier run got, if it left the task half applied.
     - ``lost_commands``: the commands that an earlier run may have left running.
     - ``review``: the task's review, which must have been made with the same ``inputs``.
+    - ``sshd``: what the tasks of a pass share about the target's SSH server.
     """
 
     def __init__(
@@ -81,6 +83,7 @@ class TaskRun:
         earlier: PartialApply | None = None,
         lost_commands: Collection[str] = (),
         review: TaskReview | None = None,
+        sshd: SshdJudge | None = None,
     ) -> None:
         self._context = context
         self._spec = spec
@@ -99,6 +102,7 @@ class TaskRun:
             report=self.report,
             journal=TaskJournal(context, inputs, self.report, earlier),
             timeout=TaskTimeout(partial(context.control.cancel, self._scope_path, "timeout")),
+            sshd=TaskJudge(sshd or SshdJudge(), spec),
             checks=checks,
             unapplied=unapplied,
         )

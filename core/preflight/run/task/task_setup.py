@@ -36,6 +36,7 @@ from preflight.project.playbook.scopes import Scopes
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
+from preflight.run.sshd.judge import TaskJudge
 from preflight.run.task.become import become_of
 from preflight.run.task.builtin_calls import run_builtin
 from preflight.run.task.check_batching import (
@@ -74,6 +75,7 @@ class TaskSetup(msgspec.Struct, frozen=True, kw_only=True):
     report: TaskReport
     journal: TaskJournal
     timeout: TaskTimeout
+    sshd: TaskJudge
     checks: TaskChecks | None
     """Set if the task's checks may be prefetched."""
     unapplied: Collection[Touch]
@@ -175,6 +177,7 @@ class TaskSetup(msgspec.Struct, frozen=True, kw_only=True):
             on_source=self.inputs.source_watch.record,
             before_change=self.journal.note_on_target,
             after_upload=self.journal.note_on_target,
+            before_write=self.sshd.before_write,
             on_changed=self.report.record_change,
             on_still_pending=self.report.record_still_pending,
             seconds_left=self._seconds_left,
@@ -219,6 +222,7 @@ class TaskSetup(msgspec.Struct, frozen=True, kw_only=True):
             scheduler=scheduler,
             reporter=reporter,
             waits=self.report.waits,
+            sshd=self.sshd,
             tell_rollout=self._tell_rollout if self.context.on_checked else None,
             checks_after=self.checks.after_change if self.checks else None,
             read_params=partial(self._read_params, ctx) if self.inputs.is_plugin else None,

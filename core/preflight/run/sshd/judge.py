@@ -1,0 +1,106 @@
+"""Decide when sshd is asked: around a task's apply, before its handler, and after the last task."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from itertools import takewhile
+
+from preflight.control import Stopped
+from preflight.errors import PreflightError
+from preflight.events import Diagnostic
+from preflight.events.warning_gate import warning_event
+from preflight.interfaces.module import ItemResult, TaskContext
+from preflight.project.playbook.model import TaskSpec
+from preflight.run.context import TargetContext
+from preflight.run.sshd.guard import GuardedApply, SshdGuard, affected_main_files
+from preflight.run.sshd.settings import SshdSettings
+
+_SERVICES = ("ssh", "sshd")
+_CANNOT_TELL = "whether sshd uses the playbook's settings is known only after the apply"
+
+
+class SshdJudge:
+    """The guard and the settings of one pass over a target's ``tasks``."""
+
+    def __init__(self, tasks: Sequence[TaskSpec] = ()) -> None:
+        self.guard = SshdGuard()
+        self.settings = SshdSettings()
+        self._tasks = tasks
+
+    def is_final_handler(self, spec: TaskSpec) -> bool:
+        """Return whether all tasks except handlers have ended when ``spec`` runs."""
+        if any(task.in_background for task in self._tasks):
+            return False
+        final = takewhile(lambda task: task.on_change, reversed(self._tasks))
+        return any(task.key == spec.key for task in final)
+
+    async def end_guard(self, context: TargetContext) -> None:
+        """Settle what still waits for a host key. This also runs after a cancel."""
+        for warning in await self.guard.settle_waiting():
+            context.emit(warning_event(warning, context.target.name))
+
+    async def report_settings(self, context: TargetContext, *, has_pending_changes: bool) -> None:
+        """Report the lines that sshd ignores after the last task. An error fails the target."""
+        if not self.settings.has_lines:
+            return
+        name = context.target.name
+        with suppress(Stopped, PreflightError):  # nothing is refused if sshd cannot be asked
+            async with context.control.scope(name):
+                findings = await self.settings.ask()
+            if not has_pending_changes:
+                for warning in findings.warnings:
+                    context.emit(warning_event(warning, name))
+            elif findings.warnings or findings.has_missing_line:
+                context.emit(Diagnostic(target=name, level="info", summary=_CANNOT_TELL))
+
+
+class TaskJudge:
+    """One task's part. It costs no round trip unless the task concerns sshd."""
+
+    def __init__(self, judge: SshdJudge, spec: TaskSpec) -> None:
+        self._judge = judge
+        self._spec = spec
+        self._main_files: set[str] = set()
+        self._changes_service = False
+        self._apply: GuardedApply | None = None
+
+    def record_lines(self, result: ItemResult, ctx: TaskContext) -> None:
+        if result.check is not None:
+            self._judge.settings.record(result.check, ctx)
+
+    def item_queued(self, check: ItemResult) -> None:
+        """Note what an item is about to change. Its resources have the links resolved."""
+        paths = [change.subject for change in check.changes]
+        for kind, *names in filter(None, check.resources):
+            if kind == "path":
+                paths.append("/" + "/".join(names))
+            elif kind == "service" and names:
+                self._changes_service |= names[0].partition(".")[0] in _SERVICES
+        self._main_files |= affected_main_files(paths)
+
+    async def before_apply(self, ctx: TaskContext) -> None:
+        """Warn if this is a handler that would restart sshd with a broken or ignored setting."""
+        if not (self._changes_service and self._spec.on_change):
+            return
+        warnings = await self._judge.guard.before_handler(ctx)
+        if not warnings and self._judge.is_final_handler(self._spec):
+            warnings = (await self._judge.settings.ask()).warnings
+        for warning in warnings:
+            ctx.warn(warning)
+
+    @asynccontextmanager
+    async def applying(self, ctx: TaskContext) -> AsyncGenerator[None]:
+        """Guard the applies of all items. A rejection becomes a warning of the task."""
+        async with AsyncExitStack() as stack:
+            self._apply = GuardedApply(self._judge.guard, ctx, stack)
+            try:
+                await self._apply.protect(self._main_files)
+                yield
+            finally:
+                self._apply = None
+
+    async def before_write(self, path: str) -> None:
+        """Guard a path that a plugin names only during its apply."""
+        if self._apply is not None:
+            await self._apply.protect(affected_main_files([path]))
