@@ -84,6 +84,15 @@ class FileForecast(NamedTuple):
     check_on: Callable[[FileContent], CheckResult] | None = None
 
 
+class SshdLine(NamedTuple):
+    """A line that a task sets in the file ``path``, and that sshd must then use for all logins."""
+
+    path: str
+    text: str
+    keyword: str
+    adds_up: bool  # with the other lines that have this keyword
+
+
 class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     """Whether apply is needed, and the ``changes`` that it would make.
 
@@ -132,7 +141,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     forecast: FileForecast | None = None
     needs_restart: bool | None = None
     cannot_tell: bool = False
-    sshd_lines: Sequence[tuple[str, str]] = ()  # paths and lines that sshd must use for all logins
+    sshd_lines: Sequence[SshdLine] = ()
     to_send_bytes: int = 0  # the most file content that the apply uploads; no review binds it
     to_update_bytes: int = 0  # the share of that which old versions may reduce by an unknown amount
     to_save_bytes: int = 0  # the share that reuse and compression are expected to save

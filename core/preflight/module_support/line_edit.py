@@ -26,7 +26,9 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
+from preflight.interfaces.module import SshdLine
 from preflight.module_support.sections import (
+    SSHD,
     Format,
     Layout,
     Place,
@@ -169,11 +171,11 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         # A loop keeps the results of its items, which must not each hold a copy of the file.
         return Edited(data if content == data else content, warnings)
 
-    def lines_above_headings(self, text: str) -> list[str]:
-        """Return the settings that the edit has put above the first heading, given its result."""
-        if self.format is None or self.absent:
+    def sshd_lines(self, path: str, edited: bytes) -> list[SshdLine]:
+        """Return the settings of sshd that the edit has put above the first ``Match``."""
+        if self.format is not SSHD or self.absent:
             return []
-        lines: list[str] = _LINE.findall(text)
+        lines: list[str] = _LINE.findall(text_of(edited))
         if self.marker:
             positions = self._marker_positions(lines)
             own = range(positions[0] + 1, positions[-1]) if positions else ()
@@ -183,8 +185,12 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             wanted = (self.replace or self.line).strip()
             candidates = place.lines if place else range(len(lines))
             own = [index for index in candidates if lines[index].strip() == wanted]
-        top = Layout(self.format, lines).sections[0].lines
-        return [lines[index].strip() for index in own if index in top and keyword_of(lines[index])]
+        top = Layout(SSHD, lines).sections[0].lines
+        return [
+            SshdLine(path, text, keyword, adds_up=not SSHD.single_keyword(text))
+            for text in (lines[index].strip() for index in own if index in top)
+            if (keyword := setting_of(text)[0])
+        ]
 
     def block_in(self, text: str) -> str | None:
         """Return the :func:`normal_block` between the markers, or ``None`` if there are none."""

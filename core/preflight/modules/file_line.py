@@ -185,7 +185,7 @@ from preflight.module_support.paths.inspection import (
     unless_prepared,
 )
 from preflight.module_support.paths.permissions import Permissions
-from preflight.module_support.sections import SSHD, format_of, has_effect
+from preflight.module_support.sections import format_of, has_effect
 from preflight.module_support.trial import Machine, Trial
 from preflight.redaction import has_secret, redact_content, without_context
 from preflight.system.patterns import lazy_pattern
@@ -359,10 +359,8 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
             in_file = state.edit.block_in(text_of(state.file.content or b""))
             for warning in await erased_block(state.params.path, args, in_file, ctx):
                 ctx.warn(warning)
-        if state.edit.format is SSHD:
-            lines = state.edit.lines_above_headings(text_of(state.edited.content))
-            return msgspec.structs.replace(result, sshd_lines=[(state.path, it) for it in lines])
-        return result
+        sshd_lines = state.edit.sshd_lines(state.path, state.edited.content)
+        return msgspec.structs.replace(result, sshd_lines=sshd_lines)
 
     async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:
         refuse_windows_path("path", params.path)

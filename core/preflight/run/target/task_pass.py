@@ -19,11 +19,11 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
-from preflight.run.sshd.judge import SshdJudge
 from preflight.run.state.model import PartialApply, UnfinishedWork
 from preflight.run.target.outcomes import Outcomes
 from preflight.run.target.prefetch import CheckPrefetcher
 from preflight.run.task.results import absent_results, with_earlier_changes
+from preflight.run.task.sshd.judge import SshdJudge
 from preflight.run.task.task_run import TaskRun
 from preflight.run.task.task_setup import resolve_task
 from preflight.templating.results import Result

@@ -36,12 +36,12 @@ from preflight.interfaces.sudo import KeepsSudoShells
 from preflight.interfaces.target import NextChecks
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.task_review import TaskReview
-from preflight.run.sshd.judge import TaskJudge
 from preflight.run.task.item_reporter import ItemReporter
 from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler, Turn
 from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources
 from preflight.run.task.lost_changes import warn_of_lost_change
+from preflight.run.task.sshd.judge import TaskJudge
 from preflight.run.task.waits import TaskWaits
 
 if TYPE_CHECKING:

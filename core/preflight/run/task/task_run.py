@@ -41,7 +41,6 @@ from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
 from preflight.run.review.task_review import TaskReview
-from preflight.run.sshd.judge import SshdJudge, TaskJudge
 from preflight.run.state.model import PartialApply
 from preflight.run.task.check_batching import PreparedCheck, TaskChecks
 from preflight.run.task.dry_run import classify_failure
@@ -50,6 +49,7 @@ from preflight.run.task.journal import TaskJournal
 from preflight.run.task.lost_commands import require_ended
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import TaskResults
+from preflight.run.task.sshd.judge import SshdJudge, TaskJudge
 from preflight.run.task.task_report import TaskReport
 from preflight.run.task.task_setup import TaskSetup, resolve_task
 from preflight.run.task.timeout import TaskTimeout

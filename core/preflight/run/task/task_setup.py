@@ -36,7 +36,6 @@ from preflight.project.playbook.scopes import Scopes
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
-from preflight.run.sshd.judge import TaskJudge
 from preflight.run.task.become import become_of
 from preflight.run.task.builtin_calls import run_builtin
 from preflight.run.task.check_batching import (
@@ -54,6 +53,7 @@ from preflight.run.task.locks import machine_id
 from preflight.run.task.neighbours import TaskNeighbours, planned_effects
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
+from preflight.run.task.sshd.judge import TaskJudge
 from preflight.run.task.task_report import TaskReport
 from preflight.run.task.timeout import TaskTimeout
 

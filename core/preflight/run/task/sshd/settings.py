@@ -10,18 +10,11 @@ import posixpath
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from preflight.interfaces.module import CheckResult, TaskContext
-from preflight.module_support.sections import SSHD, setting_of
-from preflight.run.sshd import scripts
+from preflight.interfaces.module import CheckResult, SshdLine, TaskContext
+from preflight.run.task.sshd import scripts
 from preflight.warnings import NamedWarning, Warn
 
 _NAME = Warn.SETTING_WITHOUT_EFFECT
-
-
-class _Line(NamedTuple):
-    path: str
-    text: str
-    keyword: str
 
 
 class Findings(NamedTuple):
@@ -35,7 +28,7 @@ class SshdSettings:
     """The lines of one pass over a target."""
 
     def __init__(self) -> None:
-        self._lines: dict[str, dict[str, _Line]] = {}  # by main file, and by what they set
+        self._lines: dict[str, dict[str, SshdLine]] = {}  # by main file, and by what they set
         self._contexts: dict[str, TaskContext] = {}  # of a task that can read the main file
 
     def record(self, check: CheckResult, ctx: TaskContext) -> None:
@@ -44,10 +37,10 @@ class SshdSettings:
             return
         if _NAME in ctx.ignored_warnings or ctx.run.warning_gate.policy.is_ignored(_NAME):
             return
-        for path, text in check.sshd_lines:
-            if main := scripts.main_file_of(path):
-                line = _Line(posixpath.normpath(path), text, setting_of(text)[0])
-                self._lines.setdefault(main, {})[SSHD.single_keyword(text) or text] = line
+        for line in check.sshd_lines:
+            if main := scripts.main_file_of(line.path):
+                subject = line.text if line.adds_up else line.keyword.lower()
+                self._lines.setdefault(main, {})[subject] = line
                 self._contexts[main] = ctx
 
     @property
@@ -75,14 +68,14 @@ class SshdSettings:
         return Findings(warnings, has_missing_line)
 
 
-def _ignored(line: _Line, main: str, used: str, rivals: Sequence[str]) -> NamedWarning:
+def _ignored(line: SshdLine, main: str, used: str, rivals: Sequence[str]) -> NamedWarning:
     problem = f"{line.path}: sshd ignores this {line.keyword}"
     if used:
         problem += f", and uses {used!r}"
     fixes: list[str] = []
-    if rivals and line.keyword.lower() not in SSHD.adds_up - {"subsystem"}:
+    if rivals and used:
         fixes.append(f"change or remove {' and '.join(rivals)}")
-    if line.path != main:
+    if posixpath.normpath(line.path) != main:
         fixes.append(f"make sure that an Include at the top of {main} matches this file")
     fix = ", or ".join(fixes) or "look for an earlier value in the files that it includes"
     return _NAME.saying(f"{problem}: {fix}")

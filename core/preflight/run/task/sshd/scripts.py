@@ -6,6 +6,8 @@ import posixpath
 import shlex
 from collections.abc import Sequence
 
+from preflight.interfaces.module import SshdLine
+
 USUAL_MAIN_FILE = "/etc/ssh/sshd_config"
 
 _FIND_SSHD = """\
@@ -154,13 +156,16 @@ def complaint_script(main: str) -> str:
     return _variables(main=main) + _FIND_SSHD + _TEST + _COMPLAINT
 
 
-def compare_script(main: str, lines: Sequence[tuple[str, str, str]]) -> str:
-    """Report the ``lines`` that sshd does not use. Each has a path, a text and a keyword.
+def compare_script(main: str, lines: Sequence[SshdLine]) -> str:
+    """Report the ``lines`` that sshd does not use.
 
     An output line has the index of one of them, and then ``missing`` if it is not in its file,
     ``ignored`` with the value that sshd uses, or ``rival`` with the place of the same keyword.
     """
-    calls = (f"compare {index} {shlex.join(line)}\n" for index, line in enumerate(lines))
+    calls = (
+        shlex.join(["compare", str(index), line.path, line.text, line.keyword]) + "\n"
+        for index, line in enumerate(lines)
+    )
     return _variables(main=main) + _FIND_SSHD + _COMPARE + "".join(calls)
 
 

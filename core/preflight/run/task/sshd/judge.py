@@ -13,8 +13,8 @@ from preflight.events.warning_gate import warning_event
 from preflight.interfaces.module import ItemResult, TaskContext
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
-from preflight.run.sshd.guard import GuardedApply, SshdGuard, affected_main_files
-from preflight.run.sshd.settings import SshdSettings
+from preflight.run.task.sshd.guard import GuardedApply, SshdGuard, affected_main_files
+from preflight.run.task.sshd.settings import SshdSettings
 
 _SERVICES = ("ssh", "sshd")
 _CANNOT_TELL = "whether sshd uses the playbook's settings is known only after the apply"

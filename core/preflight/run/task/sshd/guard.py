@@ -21,8 +21,8 @@ from typing import NamedTuple
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.interfaces.module import TaskContext
-from preflight.run.sshd import scripts
 from preflight.run.task.locks import lock_resources
+from preflight.run.task.sshd import scripts
 from preflight.system.cancellation import run_shielded
 from preflight.warnings import NamedWarning, Warn
 
