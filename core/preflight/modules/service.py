@@ -18,6 +18,11 @@ changes nothing, and reports `ok`.
 A service that the task starts must still be running one second later. Otherwise the task fails and
 shows the unit's journal. A unit in systemd's state `failed` counts as stopped.
 
+`automatic` *enables* the unit, and the units that its `Also=` names. Some units cannot be enabled
+because other units start them, such as `dbus` or a mount from `/etc/fstab`, and the task leaves
+those as they are. If nothing starts such a unit, and it does not come from a package, the task
+fails: for example, your own unit may be missing its `[Install]` section.
+
 `disabled` *masks* the unit, so that nothing can start it. To undo that, apply another
 `startup_type`. A unit of your own in `/etc/systemd/system`, or an instance of it, is only disabled,
 because the mask would replace its file.
@@ -167,16 +172,49 @@ describe() {
   properties=$(systemctl show -p Id,Names,LoadState,LoadError,ActiveState,SubState,UnitFileState \
     -p NeedDaemonReload,FragmentPath,DropInPaths,Type,RemainAfterExit,CanReload,Triggers \
     -p Accept,Listen,PrivateNetwork,NetworkNamespacePath,SocketProtocol \
-    -p TriggeredBy -- "$1") || exit 1
+    -p TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy -- "$1") || exit 1
   printf '%s\n' "$properties"
   id=$(property Id)
   file=$admin_units/$id
   [ -L "$file" ] || [ ! -s "$file" ] || echo AdminFile=yes
 }
+# Prints the units that the key $1 names in the unit's [Install] section.
+install_section() {
+  systemctl cat -- "$id" 2>/dev/null | awk -v key="$1" '
+    /^[ \t]*\[/ { is_install = /\[Install\]/ }
+    is_install && sub("^[ \t]*" key "[ \t]*=", "") { names = NF ? names " " $0 : "" }
+    END { count = split(names, name); for (i = 1; i <= count; i++) print name[i] }' |
+    grep -E '^[A-Za-z0-9:_.@-]+$'
+}
+# WantedBy and similar properties list only loaded units, and so not one that a later task enables.
+# A package may also start its unit through D-Bus or a udev rule.
+has_unlisted_starter() {
+  for kind in timer socket path; do
+    case $id in *.service) [ ! -e "$admin_units/${id%.*}.$kind" ] || return 0 ;; esac
+  done
+  grep -rhsE '^[[:space:]]*(Wants|Requires|BindsTo|Upholds|Unit|Service)[[:space:]]*=' \
+    "$admin_units" | tr -s '=[:space:]' '\n' | grep -qxF -- "$id" && return 0
+  path=$(property FragmentPath)
+  { dpkg-query -S "*/systemd/*/${path##*/}" || rpm -qf "$path"; } >/dev/null 2>&1
+}
 describe "$unit"
 case $properties in *LoadState=bad-setting*) printf 'BadSettings=%s\n' "$(bad_settings "$id")"; esac
 printf 'Directory=%s\n' "$admin_units" $other_units
-echo "Enabled=$(systemctl is-enabled -- "$id" 2>/dev/null | tail -n 1)"
+enabled=$(systemctl is-enabled -- "$id" 2>/dev/null | tail -n 1)
+# A generator may have linked a static unit into /run, as for systemd-remount-fs.
+if [ "$enabled" = enabled-runtime ] && [ "$startup" = automatic ]; then
+  systemctl cat -- "$id" 2>/dev/null | grep -qF '[Install]' || enabled=static
+fi
+echo "Enabled=$enabled"
+# Such a unit stays "indirect" when it is enabled. Only the units in its Also= show a difference.
+if [ "$enabled" = indirect ]; then
+  for also in $(install_section Also); do
+    [ "$(systemctl is-enabled -- "$also" 2>/dev/null)" != disabled ] || echo "DisabledAlso=$also"
+  done
+fi
+if [ "$enabled" = static ] && [ "$startup" = automatic ] && has_unlisted_starter; then
+  echo HasUnlistedStarter=yes
+fi
 # An instance such as player@left.service has the file of its template.
 template=$admin_units/${id%%@*}@.${id##*.}
 if [ -e "$file" ] || [ -L "$file" ] || [ -f "$template" ]; then
@@ -213,13 +251,9 @@ done
 # systemd leaves those links as they are when the [Install] section is corrected.
 if [ -n "$never_wanted" ] || [ -f "$admin_units/$id" ]; then
   printf '%s\n' "NeverWanted=$never_wanted"
-  systemctl cat -- "$id" 2>/dev/null | awk '
-    /^[ \t]*\[/ { is_install = /\[Install\]/ }
-    is_install && sub(/^[ \t]*WantedBy[ \t]*=/, "") { names = NF ? names " " $0 : "" }
-    END { count = split(names, name); for (i = 1; i <= count; i++) print name[i] }' |
-    grep -E '^[A-Za-z0-9:_.@-]+$' | while read -r wanted_by; do
-      [ -L "$admin_units/$wanted_by.wants/$id" ] || echo "NotLinkedTo=$wanted_by"
-    done
+  for wanted_by in $(install_section WantedBy); do
+    [ -L "$admin_units/$wanted_by.wants/$id" ] || echo "NotLinkedTo=$wanted_by"
+  done
 fi
 
 case $id in *.socket)
@@ -297,6 +331,8 @@ _FLUSH = flush('"$admin_units"')
 _NOT_MASKED = "; your own unit cannot be masked, so it can still be started on request"
 _RUNNING = ("active", "reloading", "refreshing")
 _NOT_RUNNING = ("inactive", "failed")
+# The lines of _INSPECT that show that something starts a unit, even if the unit is not enabled.
+_STARTED_BY = ("WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "TriggeredBy", "HasUnlistedStarter")
 # For each startup_type, the results of "systemctl is-enabled" that satisfy it, the usual one first.
 _STARTUP_STATES = {
     "automatic": ("enabled", "alias"),
@@ -377,6 +413,8 @@ class Unit(msgspec.Struct, frozen=True, kw_only=True):
     is_listening: bool  # false only for a socket that is known to have lost an address
     never_wanted: str  # why enabling it does not start it
     not_linked_to: str  # a unit that would start it, if it were enabled again
+    disabled_also: str  # a unit that enabling this one would enable; known only if "indirect"
+    is_started_by_others: bool
     can_reload: bool
     is_daemon: bool
     exits_after_start: bool
@@ -411,7 +449,8 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
 
     def inspect_script(self, params: ServiceParams, _ctx: TaskContext) -> str:
         """Return the script that prints the unit's properties and all drop-ins on disk."""
-        return _preamble(params.name, params.user) + assign(separator=_SEPARATOR) + _INSPECT
+        variables = assign(separator=_SEPARATOR, startup=params.startup)
+        return _preamble(params.name, params.user) + variables + _INSPECT
 
     async def inspect(self, params: ServiceParams, ctx: TaskContext) -> Unit:
         """Inspect the unit. A dry run predicts the reload that earlier tasks would require."""
@@ -476,6 +515,8 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             is_listening=is_listening(own_text),
             never_wanted=properties.get("NeverWanted", ""),
             not_linked_to=properties.get("NotLinkedTo", ""),
+            disabled_also=properties.get("DisabledAlso", ""),
+            is_started_by_others=any(properties.get(name) for name in _STARTED_BY),
             can_reload=properties.get("CanReload") != "no",
             is_daemon=unit_id.endswith(".service") and (needs_reload or not oneshot),
             exits_after_start=oneshot and properties.get("RemainAfterExit") == "no",
@@ -672,9 +713,20 @@ def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
         return [Change.of(name, "startup", before="never started", after=after)]
     if desired is None or not unit.exists or current in _STARTUP_STATES[desired]:
         return []
-    if desired == "automatic" and current in ("static", "indirect"):
-        cause = "has no [Install] section" if current == "static" else "starts through other units"
-        raise ModuleError(f"cannot enable {name}: it {cause}; enable a unit that depends on it")
+    if desired == "automatic" and current == "indirect":
+        if other := unit.disabled_also or unit.not_linked_to:
+            return [Change.of(name, "startup", before=current, after=f"enabled through {other}")]
+        return []
+    if desired == "automatic" and current in ("static", "generated") and unit.is_started_by_others:
+        return []
+    if desired == "automatic" and current == "static":
+        target = "default" if params.user else "multi-user"
+        if unit.id.endswith((".timer", ".socket")):
+            target = f"{unit.id.rpartition('.')[2]}s"
+        raise ModuleError(
+            f"cannot enable {name}: it has no [Install] section, and no other unit starts it; "
+            f"add the lines [Install] and WantedBy={target}.target to its unit file"
+        )
     if desired == "disabled" and unit.mask_error:
         stop = "state: stopped with " if params.state == "disabled" else ""
         raise ModuleError(f"cannot mask {name}: {unit.mask_error}; use {stop}startup_type: manual")

@@ -83,6 +83,7 @@ async def test_change_without_effect_fails_verification(bench, report_state):
         (("reloading", "enabled"), {"state": "running"}),
         (("inactive", "static"), {"startup_type": "manual"}),
         (("inactive", "indirect"), {"startup_type": "manual"}),
+        (("inactive", "indirect"), {"startup_type": "automatic"}),
         (("inactive", "linked"), {"startup_type": "manual"}),
         (("failed", "masked"), {"state": "disabled"}),
         (("active", "enabled"), {"state": "running", "startup_type": "automatic"}),
@@ -102,7 +103,7 @@ async def test_satisfied_unit_costs_one_exec(
     ("current", "params", "message"),
     [
         (("inactive", "static"), {"startup_type": "automatic"}, "no .Install. section"),
-        (("inactive", "indirect"), {"startup_type": "automatic"}, "through other units"),
+        (("active", "generated"), {"startup_type": "automatic"}, "configuration that creates it"),
         (("active", "generated"), {"startup_type": "manual"}, "configuration that creates it"),
         (("active", "transient"), {"startup_type": "automatic"}, "configuration that creates it"),
         (("active", ""), {"startup_type": "automatic"}, "no unit file"),
