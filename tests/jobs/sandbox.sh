@@ -138,8 +138,7 @@ run_debian13() {
     echo "SSHD_OPTS='-o ListenAddress=127.0.0.1:$port'" >/etc/default/ssh
 
     # Save the time that the lab's desktop would add to the boot and to each login.
-    rm -rf /etc/systemd/user/*.wants
-    ln -sf /usr/lib/systemd/system/multi-user.target /etc/systemd/system/default.target
+    rm -rf /etc/systemd/user/*.wants /etc/systemd/system/graphical.target.wants
     /usr/lib/systemd/systemd-update-done
     # A timer would take apt's lock at a random moment.
     rm -f /etc/systemd/system/timers.target.wants/*

@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: No group
+    group: {name: media, ensure: absent}
