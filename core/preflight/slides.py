@@ -24,6 +24,7 @@ from preflight.action_rules import Folder
 from preflight.errors import ConfigError, ModuleError, Problem
 from preflight.history.evidence import Evidence, Ledger
 from preflight.history.findings import Assessment, Cause, Uncertainty
+from preflight.interfaces.effects import EXISTENCE, TIME_ZONE
 from preflight.kiosk import media
 from preflight.kiosk.inputs import KIOSK, is_present, screen_periods
 from preflight.kiosk.places import media_places
@@ -293,9 +294,12 @@ def _time_zone(plan: TargetPlan, kiosk: Call) -> ZoneInfo | None:
     """Return the zone that the playbook sets last, if that is known without the machine."""
     renderer = kiosk.renderer
     for task in reversed(plan.tasks):
-        param = BUILTINS[task.module].time_zone_param if task.module in BUILTINS else ""
-        if param and not renderer.is_disabled(task):
-            name = renderer.value(task.params.get(param), renderer.scopes.of(task))
+        builtin = BUILTINS.get(task.module)
+        claims = builtin.effects(task.params).claims if builtin else None
+        about_zone = [claim for claim in claims or () if claim.subject == (TIME_ZONE,)]
+        zones = [claim.value for claim in about_zone if claim.aspect != EXISTENCE]
+        if zones and not renderer.is_disabled(task):
+            name = renderer.value(zones[0], renderer.scopes.of(task))
             with suppress(ZoneInfoNotFoundError, ValueError, OSError):
                 return ZoneInfo(str(name.value)) if name.is_known else None
             break

@@ -19,7 +19,9 @@ async def test_script_result_is_captured(bench):
     spec = TaskSpec(
         key="t", name="t", module="powershell", params={}, register="r", failed_when="r.rc != 3"
     )
-    inputs = TaskInputs(spec, scope, ModuleInputs(is_command=True), Path("site.yml"))
+    inputs = TaskInputs(
+        spec, scope, ModuleInputs(command=BUILTINS["powershell"].command), Path("site.yml")
+    )
     results = TaskResults(inputs, dry_run=False)
     await CommandModule(BUILTINS["powershell"].module, results).apply(params, bench.ctx)
     result = results.build("changed", (), after_pending=False)

@@ -17,7 +17,7 @@ Each loop item of each task is searched for three things:
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple, cast
@@ -27,6 +27,7 @@ from msgspec.structs import replace
 from preflight.advice import for_inputs
 from preflight.bundles.manifest import Machine
 from preflight.errors import ConfigError, PreflightError
+from preflight.interfaces.declarations import FolderSource, SourceParams
 from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.parsing.text_file import decode, read_limited
 from preflight.plan.inventory_reads import InventoryReads
@@ -49,7 +50,6 @@ from preflight.project.playbook.source_hints import missing_source_hint
 from preflight.project.playbook.task_texts import Text
 from preflight.project.playbook.used_vars import referenced_strings
 from preflight.run.inputs.plugin_logins import PluginLogins
-from preflight.sources.digests import ListFolder
 from preflight.sources.finder import is_finder_file
 from preflight.system import packed
 from preflight.templating.scope import Scope, has_template
@@ -58,20 +58,6 @@ from preflight.warnings import NamedWarning, Warn
 
 Selection = tuple[Path, frozenset[str]]
 """A source, and the exclude patterns that it is bundled with."""
-
-
-class SourceParams(NamedTuple):
-    """The params of a built-in module that name a file on the controller.
-
-    An ``optional`` param may name a file on the target instead, so it counts only if it exists.
-    """
-
-    required: tuple[str, ...]
-    optional: tuple[str, ...] = ()
-    list_folder: ListFolder | None = None  # see Builtin
-    installers: Callable[[dict[str, object]], Iterable[str]] = lambda _: ()
-    templates: tuple[str, ...] = ()
-    guards_others_files: Callable[[Mapping[str, object]], bool] = lambda _: False
 
 
 class PluginText(NamedTuple):
@@ -191,8 +177,8 @@ class Dependencies:
             if param in sources.required:
                 for name in self._required_names(task, param, scope):
                     path = self._add_required(task, param, name, scope)
-                    if path and sources.list_folder:
-                        self._select(task, path, sources.list_folder, scope)
+                    if path and sources.folder:
+                        self._select(task, path, sources.folder, scope)
             if param in sources.optional:
                 self._add_optional(task, param, sources, scope)
 
@@ -342,13 +328,7 @@ class Dependencies:
                 self._add_secrets(Text(self.templates[path], task.item_names, file=True), scope)
         return path
 
-    def _select(
-        self,
-        task: TaskSpec,
-        folder: Path,
-        list_folder: ListFolder,
-        scope: Scope,
-    ) -> None:
+    def _select(self, task: TaskSpec, folder: Path, source: FolderSource, scope: Scope) -> None:
         """Keep a folder's excluded files out of the bundle, unless they depend on the target."""
         exclude = self._render(task.params.get("exclude"), scope)
         patterns = [] if exclude.depends_on_target else texts_in(exclude.value)
@@ -356,14 +336,14 @@ class Dependencies:
         try:
             names = {
                 name: link
-                for name, link in list_folder(folder, patterns, task.params).items()
+                for name, link in source.list_names(folder, patterns, task.params).items()
                 if not is_finder_file(f"{folder}/{name}")
             }
         except (OSError, PreflightError) as exc:
             # With part of a folder missing, the task could delete those files on the target.
             message = for_inputs(f"cannot add {folder} to the bundle: {exc}", task.builtin_inputs)
             raise ConfigError([task.problem(message)]) from exc
-        guards_files = self._sources[task.module].guards_others_files(task.params)
+        guards_files = source.guards_others_files(task.params)
         if guards_files and Warn.OTHERS_FILES_DELETED not in task.ignored_warnings:
             self.synced.add(folder)
         # Except in a build, the task may find that it needs the copy of a link to a file.

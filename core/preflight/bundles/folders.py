@@ -9,9 +9,10 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from preflight.bundles.dependencies import Dependencies, Selection, SourceParams
+from preflight.bundles.dependencies import Dependencies, Selection
 from preflight.bundles.unpacking import UnpackedBundle
 from preflight.errors import PreflightError, Reason
+from preflight.interfaces.declarations import SourceParams
 from preflight.plan.planner import TargetPlan
 
 
@@ -36,7 +37,9 @@ class BundledFolders(NamedTuple):
 
         tasks = [replace(task, ignore_errors=True) for task in plan.tasks]  # only warn
         unlisted = {
-            name: params._replace(list_folder=params.list_folder and list_nothing)
+            name: params._replace(
+                folder=params.folder and params.folder._replace(list_names=list_nothing)
+            )
             for name, params in sources.items()
         }
         machine, playbook = bundle.manifest.target, bundle.playbook.path

@@ -23,7 +23,7 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight import __version__
-from preflight.bundles.dependencies import Dependencies, SourceParams
+from preflight.bundles.dependencies import Dependencies
 from preflight.bundles.layout import Layout, relocate
 from preflight.bundles.manifest import (
     FORMAT_VERSION,
@@ -38,6 +38,7 @@ from preflight.bundles.provenance import defining_files, provenance, variant
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError, PreflightError
 from preflight.events.masking.names import is_password_key, is_plaintext_password
+from preflight.interfaces.declarations import SourceParams
 from preflight.modules.folders.ignored_folder import source_stamp
 from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.plan.inventory_reads import may_read_inventory

@@ -11,7 +11,6 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from preflight.bundles.dependencies import SourceParams
 from preflight.bundles.folders import BundledFolders
 from preflight.bundles.manifest import Manifest
 from preflight.bundles.plugin_folders import placed_as_staged
@@ -20,6 +19,7 @@ from preflight.bundles.unpacking import UnpackedBundle, open_bundle
 from preflight.engine.preparation import Prepared, overriding_roles, plan_request
 from preflight.engine.queries import find_plugins
 from preflight.errors import ConfigError, Problem
+from preflight.interfaces.declarations import SourceParams
 from preflight.modules import BUILTINS, is_builtin
 from preflight.plan.planner import TargetPlan
 from preflight.plan.retry import plan_retry
@@ -60,18 +60,7 @@ def prepare_bundle(
 
 def source_params(modules: Iterable[str], plugins: Collection[str]) -> dict[str, SourceParams]:
     """Return the params that name a source, for each of ``modules`` that is built in."""
-    builtins = {name: BUILTINS[name] for name in modules if is_builtin(name, plugins)}
-    return {
-        name: SourceParams(
-            builtin.sources,
-            builtin.optional_sources,
-            builtin.list_folder,
-            builtin.installers,
-            builtin.templates,
-            builtin.guards_others_files,
-        )
-        for name, builtin in builtins.items()
-    }
+    return {name: BUILTINS[name].sources for name in modules if is_builtin(name, plugins)}
 
 
 def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive: bool) -> Prepared:

@@ -267,23 +267,14 @@ def builtin_inputs(name: str) -> ModuleInputs:
     builtin = BUILTINS[name]
     return ModuleInputs(
         builtin.sources,
-        builtin.optional_sources,
-        builtin.templates,
-        is_command=builtin.is_command,
-        scripts=builtin.scripts,
-        runs_powershell=builtin.runs_powershell,
-        guard_path_param=builtin.guard_path_param,
-        changed_meaning=builtin.changed_meaning,
+        builtin.command,
         only_waits=builtin.only_waits,
         stages=builtin.stages,
-        check_sources=builtin.check_sources,
         effects=builtin.effects,
         intent=builtin.intent,
         public_content=builtin.public_content,
         commands=builtin.commands,
         list_paths=_list_paths,
-        list_folder=builtin.list_folder,
-        exclude_param=builtin.exclude_param,
     )
 
 

@@ -76,6 +76,9 @@ EXISTENCE = "existence"
 """The aspect of a claim whose value is whether the object exists."""
 CONTENT = "content"
 """The aspect of a claim whose value may stand for the task's sources."""
+TIME_ZONE = "the time zone"
+"""The kind of object that a task claims if it sets the machine's time zone."""
+
 EDITED = "edited"
 """The content that a task claims if it changes only a part of a file."""
 

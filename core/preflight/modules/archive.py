@@ -70,6 +70,7 @@ from msgspec import Meta
 from preflight.advice import Advice
 from preflight.errors import ModuleError, SourceError
 from preflight.events import Change
+from preflight.interfaces.declarations import SourceParams
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
@@ -645,7 +646,7 @@ BUILTIN = Builtin(
     ByRuntime(ArchiveModule(), "archive"),
     Requirements(runtimes=EVERYWHERE),
     stages=True,
-    sources=("src",),
+    sources=SourceParams(("src",)),
     category="files",
     effects=_effects,
     intent=_intent,

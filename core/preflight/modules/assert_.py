@@ -23,7 +23,7 @@ import msgspec
 
 from preflight.errors import ErrorParts, ModuleError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.module_support.builtin import Builtin
+from preflight.module_support.builtin import Builtin, Reader
 from preflight.module_support.by_runtime import WITH_DEVICES
 from preflight.module_support.effects import no_effects
 from preflight.module_support.params import Scalar, as_text, bind, invalid
@@ -99,8 +99,5 @@ BUILTIN = Builtin(
         "fail": "{that: false, fail_msg: this machine is not supported}",
     },
     param_hints={"msg": "write `fail_msg: the reason`", "quiet": "remove it: success is quiet"},
-    read_only=True,
-    only_reports=True,
-    expressions=("that",),
-    conditions=("that",),
+    reader=Reader(only_reports=True, expressions=("that",), conditions=("that",)),
 )

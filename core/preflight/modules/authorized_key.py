@@ -57,6 +57,7 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError, TargetError
 from preflight.events import Change
+from preflight.interfaces.declarations import SourceParams
 from preflight.interfaces.effects import CONTENT, EXISTENCE, Claim, Effects, on_path
 from preflight.interfaces.logins import KeyLogin, MayUseKey
 from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
@@ -492,7 +493,7 @@ BUILTIN = Builtin(
     ByRuntime(AuthorizedKeyModule(), "authorized_key"),
     Requirements(runtimes=EVERYWHERE),
     validate=AuthorizedKeyModule().bind,
-    sources=("src",),
+    sources=SourceParams(("src",)),
     category="accounts",
     effects=_effects,
     elevation=ALWAYS,

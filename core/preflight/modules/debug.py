@@ -19,7 +19,7 @@ import msgspec
 
 from preflight.events import Diagnostic
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.module_support.builtin import Builtin
+from preflight.module_support.builtin import Builtin, Reader
 from preflight.module_support.by_runtime import WITH_DEVICES
 from preflight.module_support.effects import no_effects
 from preflight.module_support.params import invalid
@@ -84,7 +84,5 @@ BUILTIN = Builtin(
     effects=no_effects,
     ansible={"debug": "{msg: Hello}"},
     param_hints={"verbosity": "remove it, and use 'when' or 'tags' to hide the text"},
-    read_only=True,
-    only_reports=True,
-    expressions=("var",),
+    reader=Reader(only_reports=True, expressions=("var",)),
 )

@@ -75,6 +75,7 @@ import msgspec
 
 from preflight.errors import ModuleError, PreflightError, SourceError
 from preflight.events import Change
+from preflight.interfaces.declarations import SourceParams
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
 from preflight.interfaces.module import (
     ApplyResult,
@@ -654,7 +655,7 @@ def folder_path_advice(params: FileParams) -> str:
 async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | None:
     """Return the desired content, or ``None`` if the task does not specify any."""
     if params.src is not None:
-        with source_file("src", params.src, ctx, templates=BUILTIN.templates) as source:
+        with source_file("src", params.src, ctx, templates=BUILTIN.sources.templates) as source:
             return await shared_content_at(source, ctx.transfers.sources)
     if params.remote_src is not None:
         return await remote_content(params.remote_src, ctx)
@@ -829,8 +830,7 @@ BUILTIN = Builtin(
     Requirements(runtimes=EVERYWHERE, batchable=True),
     stages=True,
     validate=bind_file,
-    sources=("src", "content_template"),
-    templates=("content_template",),
+    sources=SourceParams(("src", "content_template"), templates=("content_template",)),
     category="files",
     effects=_effects,
     intent=_intent,

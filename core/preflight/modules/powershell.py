@@ -43,6 +43,7 @@ from msgspec.structs import replace
 from preflight.errors import ModuleError, NotStartedError, Reason
 from preflight.events import MessageFacts
 from preflight.events.masking.excerpts import excerpt
+from preflight.interfaces.declarations import Command, SourceParams
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
@@ -385,8 +386,7 @@ BUILTIN = Builtin(
     ByRuntime(PowershellModule(), "powershell"),
     Requirements(runtimes=EVERYWHERE, batchable=_tests_only_a_path),
     validate=bind_powershell,
-    sources=("file", "check_file"),
-    check_sources=("check_file",),
+    sources=SourceParams(("file", "check_file")),
     category="commands",
     effects=_effects,
     elevation=Elevation(
@@ -394,10 +394,12 @@ BUILTIN = Builtin(
         lambda args: bool(_REQUIRES_ADMINISTRATOR.search(str(args.get("script")))),
     ),
     lint=partial(lint_command, guard="check_script"),
-    scripts=("script", "check_script"),
-    runs_powershell=True,
-    guard_path_param="creates",
-    changed_meaning=_changed_meaning,
+    command=Command(
+        scripts=("script", "check_script"),
+        changed_meaning=_changed_meaning,
+        runs_powershell=True,
+        check_sources=("check_file",),
+    ),
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={
         "chdir": "write 'working_dir'",
@@ -406,7 +408,6 @@ BUILTIN = Builtin(
     },
     trial=_trial,
     creates_files=True,
-    is_command=True,
     always_changes=_always_changes,
     health_defaults={"stop_on_error": True},  # also in a built-in action
 )

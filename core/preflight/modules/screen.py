@@ -81,8 +81,9 @@ from msgspec import Meta
 
 from preflight.control import bind_kill_event
 from preflight.errors import ConfigError, ModuleError, PreflightError, Reason, TargetError
+from preflight.interfaces.declarations import SourceParams
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.module_support.builtin import Builtin
+from preflight.module_support.builtin import Builtin, Reader
 from preflight.module_support.by_runtime import EVERYWHERE
 from preflight.module_support.effects import no_effects
 from preflight.module_support.params import ControllerPath, bind, invalid, source_file
@@ -351,9 +352,9 @@ BUILTIN = Builtin(
     ScreenModule(),
     Requirements(runtimes=EVERYWHERE),
     _bind,
-    sources=("like",),
+    sources=SourceParams(("like",)),
     category="checks",
     effects=no_effects,
-    read_only=True,
+    reader=Reader(),
     libraries=("pillow",),
 )

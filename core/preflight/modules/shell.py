@@ -128,6 +128,7 @@ from preflight.errors import ErrorParts, ModuleError, NotStartedError, TargetErr
 from preflight.events import NO_FACTS, Change, MessageFacts
 from preflight.events.masking import truncate
 from preflight.events.masking.excerpts import excerpt
+from preflight.interfaces.declarations import Command
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
@@ -725,9 +726,7 @@ BUILTIN = Builtin(
     effects=_effects,
     intent=_intent,
     lint=_lint,
-    scripts=("script",),
-    guard_path_param="creates",
-    changed_meaning=_changed_meaning,
+    command=Command(scripts=("script",), changed_meaning=_changed_meaning),
     ansible={
         "command": "{cmd: ldconfig, args: [-v]}",
         "shell raw script": "{script: 'ls /srv | wc -l'}",
@@ -739,6 +738,5 @@ BUILTIN = Builtin(
     },
     trial=_trial,
     creates_files=True,
-    is_command=True,
     always_changes=_always_changes,
 )

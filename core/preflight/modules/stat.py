@@ -39,7 +39,7 @@ import msgspec
 
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
-from preflight.module_support.builtin import Builtin, PathResult
+from preflight.module_support.builtin import Builtin, PathResult, Reader
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.module_support.params import Path_, bind, quote_path, refuse_windows_path
 from preflight.module_support.script_output import NEED, assign, expect, fields
@@ -153,10 +153,11 @@ BUILTIN = Builtin(
         "get_checksum checksum_algorithm": "write `checksum: true` for the SHA-256",
         "follow": "remove it: links are always followed, and the result has 'islnk'",
     },
-    read_only=True,
-    path_result=PathResult(
-        alias="stat",
-        flags=("exists", "isreg", "isdir", "islnk"),
-        details=("size", "checksum", "mtime", "mode", "owner", "group"),
+    reader=Reader(
+        PathResult(
+            alias="stat",
+            flags=("exists", "isreg", "isdir", "islnk"),
+            details=("size", "checksum", "mtime", "mode", "owner", "group"),
+        )
     ),
 )

@@ -44,6 +44,7 @@ import msgspec
 from preflight.builtin_actions import folder_rules
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events import Change
+from preflight.interfaces.declarations import FolderSource, SourceParams
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
@@ -568,10 +569,9 @@ BUILTIN = Builtin(
     Requirements(runtimes=EVERYWHERE),
     validate=_bind,
     stages=True,
-    sources=("src",),
-    list_folder=list_source,
-    exclude_param="exclude",
-    accepts_file=_is_build,
+    sources=SourceParams(
+        ("src",), folder=FolderSource(list_source, _is_build, _guards_others_files)
+    ),
     category="files",
     effects=_effects,
     intent=_intent,
@@ -584,5 +584,4 @@ BUILTIN = Builtin(
     },
     trial=_trial,
     spares_owned_files=True,
-    guards_others_files=_guards_others_files,
 )

@@ -60,6 +60,7 @@ from msgspec.structs import replace
 from preflight.errors import ModuleError
 from preflight.events import NO_FACTS, Change, MessageFacts
 from preflight.events.masking import truncate
+from preflight.interfaces.declarations import SourceParams
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
@@ -637,7 +638,7 @@ BUILTIN = Builtin(
     SystemPackageModule(),
     Requirements(root=True),
     bind_packages,
-    sources=("src",),
+    sources=SourceParams(("src",)),
     category="software",
     effects=_effects,
     ansible={

@@ -16,7 +16,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.effects import TIME_ZONE, Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.base import Applied, Diff, PosixModule, changed
@@ -97,7 +97,7 @@ class TimezoneModule(PosixModule[TimezoneParams, Zone]):
 
 def _effects(args: Args) -> Effects:
     touches = on_path("edits", "/etc/localtime") + on_path("edits", "/etc/timezone")
-    return Effects(touches, claims=claims_on(args, "the time zone", "", "name"))
+    return Effects(touches, claims=claims_on(args, TIME_ZONE, "", "name"))
 
 
 BUILTIN = Builtin(
@@ -106,7 +106,6 @@ BUILTIN = Builtin(
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="system",
     effects=_effects,
-    time_zone_param="name",
     ansible={"timezone": "{name: Europe/Berlin}"},
     param_hints={
         "timezone": "rename it to 'name', and keep its value",

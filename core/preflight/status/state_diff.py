@@ -250,7 +250,7 @@ def _keep_latest(results: dict[str, TaskState], key: str, result: TaskState | No
 def _templates_of(inputs: TaskInputs, stored: Basis | None) -> dict[str, list[str]]:
     """Return the template files of a stored basis, which covers the variables that they read."""
     files = stored.files if stored else {}
-    return {param: files[param] for param in inputs.module.templates if param in files}
+    return {param: files[param] for param in inputs.module.sources.templates if param in files}
 
 
 def _stays_skipped(

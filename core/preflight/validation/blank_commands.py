@@ -28,7 +28,8 @@ def blank_command_warnings(
             if not all(param.is_known for param in params.values()):
                 continue
             args = {name: param.value for name, param in params.items()}
-            powershell = BUILTINS[task.module].runs_powershell
+            command = BUILTINS[task.module].command
+            powershell = bool(command and command.runs_powershell)
             warning = paths.in_command(index, args, powershell=powershell)
             if warning and paths.in_command(index, args, powershell=True):  # as on Windows
                 yield task.warning(warning)

@@ -131,7 +131,7 @@ def _operands(condition: str, names: tuple[str, ...]) -> tuple[nodes.Node, ...]:
 def _path_result(name: str, results: Mapping[str, str]) -> PathResult | None:
     """Return the declared fields of a result whose module describes a path, if it does."""
     builtin = BUILTINS.get(results.get(name, ""))
-    return builtin.path_result if builtin else None
+    return builtin.reader.path_result if builtin and builtin.reader else None
 
 
 def _whole_result(path: tuple[str, ...], results: Mapping[str, str]) -> Iterator[str]:

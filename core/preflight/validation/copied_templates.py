@@ -29,7 +29,7 @@ _BUILTIN_NAME = lazy_pattern(r"\{\{-?\s*(ansible_|inventory_hostname|facts\.|tar
 def copied_templates(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
     """Warn about each ``src`` that is in the ``templates`` of a role and has template syntax."""
     for task in playbook.tasks:
-        can_render = task.module in BUILTINS and BUILTINS[task.module].templates
+        can_render = task.module in BUILTINS and BUILTINS[task.module].sources.templates
         if not can_render or "src" not in task.params or is_absent(task.params):
             continue
         if not (folders := _template_folders(task)):

@@ -34,7 +34,7 @@ def hidden_action_files(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iter
         folders = task.folders(playbook.path)
         if not folders.has_namesake("."):  # no action has such folders
             continue
-        for param in dict.fromkeys((*builtin.sources, *builtin.optional_sources)):
+        for param in builtin.sources.names:
             if param not in task.params:
                 continue
             for name in source_names(task, param, plans):

@@ -73,7 +73,7 @@ def lint_playbook(
         yield from map(step.warning, dict.fromkeys(_expression_warnings(step, modules)))
         yield from map(step.warning, dict.fromkeys(_step_warnings(step, outside, own_facts)))
         builtin = BUILTINS.get(step.module) if isinstance(step, TaskSpec) else None
-        if secrets and not (builtin and builtin.only_reports):
+        if secrets and not (builtin and builtin.reader and builtin.reader.only_reports):
             texts = [*map(Text, _argument_texts(step)), *outside]
             yield from map(step.warning, secrets_as_text(texts, secrets))
     for name, value in playbook.vars.items():
@@ -100,7 +100,8 @@ def _module_warnings(task: TaskSpec, playbook: Playbook) -> Iterator[NamedWarnin
 
 def condition_params(task: TaskSpec) -> tuple[str, ...]:
     """Return the params that the task's module tests like ``when``."""
-    return BUILTINS[task.module].conditions if task.module in BUILTINS else ()
+    builtin = BUILTINS.get(task.module)
+    return builtin.reader.conditions if builtin and builtin.reader else ()
 
 
 def _expression_warnings(

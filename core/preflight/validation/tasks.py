@@ -292,7 +292,7 @@ def _item_source_problems(
     # If the controller is itself a target, an item may create the source of a later item.
     may_create_sources = builtin.creates_files and _has_local_target(plans)
     count = 0
-    for item in source_items(task, (*builtin.sources, *builtin.optional_sources), renderer):
+    for item in source_items(task, builtin.sources.names, renderer):
         is_first = item.number == 1
         if is_first and _is_unconditional(task):
             continue  # _task_source_problems checks this item
@@ -316,7 +316,7 @@ def _has_local_target(plans: Sequence[TargetPlan]) -> bool:
 def _copies_a_template(task: TaskSpec, playbook: Path) -> bool:
     """Return whether a source is only in ``templates``, which no condition would explain."""
     folders = task.folders(playbook)
-    names = texts_in([task.params.get(param) for param in BUILTINS[task.module].sources])
+    names = texts_in([task.params.get(param) for param in BUILTINS[task.module].sources.required])
     missing = (name for name in names if not os.path.exists(resolve_source(name, folders)))
     return any(is_only_in_templates(name, folders) for name in missing)
 
@@ -516,11 +516,12 @@ def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Pat
     builtin = BUILTINS[task.module]
     in_actions = ""
     if not os.path.exists(path):
-        in_actions = missing_source_hint(param, source, folders, builtin.templates)
+        in_actions = missing_source_hint(param, source, folders, builtin.sources.templates)
     is_file = os.path.isfile(path)  # also False if permission is denied
-    if builtin.list_folder is not None and os.path.isdir(path):
+    folder = builtin.sources.folder
+    if folder and os.path.isdir(path):
         return ""
-    if builtin.list_folder is not None and not builtin.accepts_file(task.params):
+    if folder and not folder.accepts_file(task.params):
         looked = f"looked for {path}{case_hint(path) or in_actions or _clone_hint(path / ANY_NAME)}"
         hint = ParamAdvice.SINGLE_FILE if is_file else looked
         return f"{source!r} is not a folder on the controller; {hint}"
@@ -559,7 +560,7 @@ def _missing_file_hint(source: str, path: Path) -> str:
 def _enabled_reader(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec | None:
     """Return a conditional task, rendered, if the variables show that it needs its sources."""
     builtin = BUILTINS[task.module]
-    if task.params.keys().isdisjoint((*builtin.sources, *builtin.optional_sources)):
+    if task.params.keys().isdisjoint(builtin.sources.names):
         return None
     if task.tolerates_failure or task.on_change or task.for_each is not None:
         return None
@@ -574,10 +575,10 @@ def _missing_sources(
     task: TaskSpec, playbook: Path, severity: _Severity, report: _Report
 ) -> Iterator[Problem]:
     """Report each source of a rendered task that is missing or cannot be used."""
-    builtin = BUILTINS[task.module]
-    sources = [(name, text) for name in builtin.sources for text in texts_in(task.params.get(name))]
+    params = BUILTINS[task.module].sources
+    sources = [(name, text) for name in params.required for text in texts_in(task.params.get(name))]
     if report is _Report.WARNINGS_OF_VALIDATE:
-        sources += [("source", text) for text in builtin.installers(task.params)]
+        sources += [("source", text) for text in params.installers(task.params)]
     for name, source in sources:
         if not source or has_template(source):
             continue

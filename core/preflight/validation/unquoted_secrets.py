@@ -37,8 +37,8 @@ def unquoted_secrets(
     remaining = [
         (task, param)
         for task in playbook.tasks
-        if task.module in BUILTINS
-        for param in BUILTINS[task.module].scripts
+        if task.module in BUILTINS and (command := BUILTINS[task.module].command)
+        for param in command.scripts
         if "{{" in str(task.params.get(param))
     ]
     if not entries or not remaining:
@@ -81,7 +81,8 @@ class _Finder:
         # Without its apostrophe, the stand-in does not disturb the script's own quotes.
         word = STAND_IN.replace("'", "_")
         text = re.sub(STAND_IN, word, str(whole.value), flags=re.IGNORECASE)
-        found = occurrences(word, text, powershell=BUILTINS[task.module].runs_powershell)
+        command = BUILTINS[task.module].command
+        found = occurrences(word, text, powershell=bool(command and command.runs_powershell))
         return any(place != "literal" for _, place in found) and not is_secret_script
 
     def _in_placeholder(self, task: TaskSpec, placeholder: str, scope: Scope) -> bool:

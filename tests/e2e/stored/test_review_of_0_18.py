@@ -41,7 +41,11 @@ mkdir /var/spool/cron/crontabs
 hostname old-name
 echo old-name >/etc/hostname
 printf '127.0.0.1 localhost\\n127.0.1.1 old-name\\n' >/etc/hosts
-printf '%s\\n' '@daily backup' '@daily a # preflight: edited' '@daily b # preflight: old' | crontab -
+crontab - <<END
+@daily backup
+@daily a # preflight: edited
+@daily b # preflight: old
+END
 groupadd pfvideo
 groupadd pfaudio
 for name in pfedited pfmoved pfremoved pfkeys pfrotated pfrevoked; do

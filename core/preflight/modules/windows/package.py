@@ -56,6 +56,7 @@ from msgspec import Meta
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.events.masking.excerpts import excerpt_of_end
+from preflight.interfaces.declarations import SourceParams
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
 from preflight.module_support.base import changed
@@ -353,8 +354,7 @@ BUILTIN = Builtin(
     _MODULE,
     ON_WINDOWS,
     _MODULE.bind,
-    optional_sources=("packages",),
-    installers=_installers,
+    sources=SourceParams(optional=("packages",), installers=_installers),
     category="software",
     effects=_effects,
     elevation=ALWAYS,

@@ -79,7 +79,9 @@ def as_written(inputs: TaskInputs, mask: _Mask) -> list[str]:
     texts: list[Args] = [{"when": when} for when in conditions if isinstance(when, str)]
     if inputs.module.public_content is not None:
         content = inputs.module.public_content(spec.params)
-        files = [str(content[param]) for param in inputs.module.templates if param in content]
+        files = [
+            str(content[param]) for param in inputs.module.sources.templates if param in content
+        ]
         if spec.builtin_action and not files and not has_template(content):
             content = {}  # our own text, such as the launcher, holds nothing of the user's
         texts += [content, {name: text for name in files if (text := inputs.template_text(name))}]

@@ -24,7 +24,7 @@ async def content_digests(inputs: TaskInputs, digests: Digests) -> dict[str, str
     try:
         for index, args in inputs.items.runnable(params):
             for param, name in inputs.sources(args):
-                if param in inputs.module.templates:
+                if param in inputs.module.sources.templates:
                     content = inputs.rendered_template(index, name)
                 else:
                     content = await inputs.snapshot(name, digests.folders)

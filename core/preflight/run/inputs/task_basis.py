@@ -159,15 +159,15 @@ class BasisDigests:
 
     def copied_files(self, inputs: TaskInputs) -> Iterator[frozenset[str]]:
         """Yield, for each source folder, the digests of the marks that may undo its copies."""
-        list_folder = inputs.module.list_folder
-        if list_folder is None:
+        source = inputs.module.sources.folder
+        if source is None:
             return
         with suppress(PreflightError, OSError):  # the basis notices a source that has gone
             for _, args in islice(inputs.items.runnable(), _MAX_ITEMS):
                 sources = [name for _, name in inputs.sources(args)]
                 for folder, change in _copies_of(sources, inputs, inputs.effects(args).changes):
                     if (folder, change) not in self._copies:
-                        names = list_folder(folder, change.exclude, args)
+                        names = source.list_names(folder, change.exclude, args)
                         files = [name for name in names if not (folder / name).is_dir()]
                         marks = marks_on_copies(change.path, files)
                         self._copies[folder, change] = frozenset(map(self._digests.of_value, marks))
@@ -280,7 +280,7 @@ def _key_orders(value: object) -> Iterator[list[str]]:
 
 
 def _templates(inputs: TaskInputs, files: Mapping[str, Sequence[str]]) -> Iterator[Text]:
-    for param in inputs.module.templates:
+    for param in inputs.module.sources.templates:
         for name in files.get(param, ()):
             if (text := inputs.template_text(name)) is not None:
                 yield Text(text, inputs.spec.item_names, file=True)

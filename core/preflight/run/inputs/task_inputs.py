@@ -18,6 +18,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError, Reason
+from preflight.interfaces.declarations import Command, SourceParams
 from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undeclared
 from preflight.interfaces.module import Args, TaskContext
 from preflight.parsing.nested import texts_in
@@ -39,7 +40,6 @@ from preflight.sources.digests import (
     UNREADABLE,
     Coverage,
     FolderSnapshot,
-    ListFolder,
     folder_snapshot,
     hash_source,
     last_saved,
@@ -62,15 +62,14 @@ ListPaths = Callable[[Sequence[Touch], TaskContext], Awaitable[dict[str, str]]]
 class ModuleInputs(NamedTuple):
     """A module's inputs besides its params.
 
-    The first three fields list param names, as a built-in declares them. The next describe a
+    The first two fields are parts of the declaration of a built-in. The next describe a
     plugin: its executable, its working directory, the last folder to search for a source, its
     unrendered configuration, the keys in it that are paths, and a function that hashes its other
     files. The rest is as a built-in declares it.
     """
 
-    sources: tuple[str, ...] = ()
-    optional_sources: tuple[str, ...] = ()
-    templates: tuple[str, ...] = ()
+    sources: SourceParams = SourceParams()
+    command: Command | None = None
     executable: Path | None = None
     working_dir: Path = Path()
     start: Path = Path()
@@ -79,21 +78,17 @@ class ModuleInputs(NamedTuple):
     run_began_at: float = float("inf")  # in Unix time
     own_digests: Callable[[], Mapping[str, str]] = dict
     builds_digest: Callable[[], str] = str  # of the builds for all platforms, if it has several
-    is_command: bool = False  # its params are the user's code
-    scripts: tuple[str, ...] = ()  # the params that a shell interprets
-    runs_powershell: bool = False
-    guard_path_param: str = ""
-    changed_meaning: Callable[[Args], str] = lambda _: ""
     only_waits: bool = False
-    check_sources: tuple[str, ...] = ()
     effects: Callable[[Args], Effects] = undeclared
     intent: Callable[[Args], str] | None = None
     public_content: Callable[[Args], Args] | None = None
     commands: tuple[str, ...] = ()
     list_paths: ListPaths | None = None
-    list_folder: ListFolder | None = None
-    exclude_param: str = ""
     stages: bool = False
+
+    @property
+    def is_command(self) -> bool:
+        return self.command is not None
 
 
 class TaskInputs:
@@ -106,9 +101,7 @@ class TaskInputs:
         self.secrets: dict[str, None] = {}
         """The names of the secrets that the task has used so far, in any of its fields."""
         self.scope = self._tracking_results(scope).tracking_secrets(self.secrets)
-        self.items = TaskItems(
-            spec, self.scope, is_command=module.is_command, runs_powershell=module.runs_powershell
-        )
+        self.items = TaskItems(spec, self.scope, command=module.command)
         self.source_watch = SourceWatch()
         self.source_files: dict[str, str] = {}
         """The digests of the files in source folders, by which a refusal names them."""
@@ -135,7 +128,8 @@ class TaskInputs:
     @property
     def check_runs_code(self) -> bool:
         """Whether the check runs a program that is stored on the controller or in the task."""
-        has_script = any(param in self.spec.params for param in self.module.check_sources)
+        scripts = self.module.command.check_sources if self.module.command else ()
+        has_script = any(param in self.spec.params for param in scripts)
         return self.is_plugin or self.spec.read_only or has_script
 
     def effects(self, args: Args) -> Effects:
@@ -154,7 +148,7 @@ class TaskInputs:
         """Return whether a param is meant to name files on the controller."""
         if self.is_plugin:
             return SOURCE_PARAM.search(param) is not None
-        return param in self.module.sources or param in self.module.optional_sources
+        return param in self.module.sources.names
 
     def resolve(self, name: str) -> Path:
         """Return the path at which the module would look for a source now."""
@@ -174,7 +168,7 @@ class TaskInputs:
             if not is_source and not self._may_be_source(param):
                 continue
             for name in filter(None, texts_in(value)):
-                if param in self.module.sources or self._exists(name, is_source=is_source):
+                if param in self.module.sources.required or self._exists(name, is_source=is_source):
                     yield param, name
                     if self.is_plugin and self._may_open_as_written(param):
                         yield from ((param, other) for other in self._namesakes(name))
@@ -260,15 +254,15 @@ class TaskInputs:
 
         A pattern with a template does not count: it may differ by item, or depend on a result.
         """
-        written = texts_in(self.spec.params.get(self.module.exclude_param))
+        written = texts_in(self.spec.params.get("exclude"))
         patterns = [text for text in written if not has_template(text)]
         return self.names_without(patterns, folder) if patterns else None
 
     def names_without(self, patterns: Sequence[str], folder: Path) -> list[str] | None:
         """Return the names that the module reads in a folder, or ``None`` for all. Blocks."""
-        if self.module.list_folder:
+        if source := self.module.sources.folder:
             with suppress(PreflightError, OSError, ValueError):  # reported when the task runs
-                return list(self.module.list_folder(folder, patterns, self.spec.params))
+                return list(source.list_names(folder, patterns, self.spec.params))
         return None
 
     def reads(self, path: Path, source: Path) -> bool:
@@ -319,7 +313,7 @@ class TaskInputs:
 
     def template_texts(self, files: Mapping[str, Sequence[str]]) -> dict[str, str]:
         """Return the texts of the readable templates among ``files``, which are listed by param."""
-        names = (name for param in self.module.templates for name in files.get(param, ()))
+        names = (name for param in self.module.sources.templates for name in files.get(param, ()))
         return {name: text for name in names if (text := self.template_text(name)) is not None}
 
     def inventory_values(self, templates: Mapping[str, str]) -> list[list[object]]:

@@ -15,6 +15,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple, cast
 
 from preflight.errors import PreflightError, Reason
+from preflight.interfaces.declarations import Command
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs.loop_items import LoopItems
 from preflight.templating.scope import Scope
@@ -36,17 +37,9 @@ class _RenderedTemplate(NamedTuple):
 class TaskItems:
     """Renders the items of one task on one target. Every method may raise ``PreflightError``."""
 
-    def __init__(
-        self,
-        spec: TaskSpec,
-        scope: Scope,
-        *,
-        is_command: bool = False,
-        runs_powershell: bool = False,
-    ) -> None:
+    def __init__(self, spec: TaskSpec, scope: Scope, *, command: Command | None = None) -> None:
         self._spec = spec
-        self._is_command = is_command
-        self._runs_powershell = runs_powershell
+        self._command = command
         self.is_loop = spec.for_each is not None
         self.secrets: dict[str, None] = {}
         """The names of the secrets that have reached the module, in params or templates."""
@@ -98,13 +91,13 @@ class TaskItems:
         self, index: int, args: dict[str, object], *, is_windows: bool
     ) -> NamedWarning | None:
         """Return the warning if a user's command would delete at a path with a blank part."""
-        if not self._is_command:
+        if self._command is None:
             return None
         from preflight.run.inputs.blank_paths import has_own_placeholders
 
         if not has_own_placeholders(self._spec):
             return None
-        powershell = is_windows or self._runs_powershell
+        powershell = is_windows or self._command.runs_powershell
         return self._blank_paths.in_command(index, args, powershell=powershell)
 
     @cached_property

@@ -65,7 +65,7 @@ class BoundInputs:
         self.coverage = self.coverage._replace(finder_files=binds.finder_files)
         if binds.lfs_content and not inputs.is_plugin:  # a plugin reads the pointer itself
             self.coverage = self.coverage._replace(pointers=True)
-        if inputs.module.list_folder and not binds.excluded_sources:
+        if inputs.module.sources.folder and not binds.excluded_sources:
             self.coverage = self.coverage._replace(select=inputs.names_read)
         self.digests: list[str] = []
         self.items: set[int] = set()  # the indexes that the digests cover
@@ -86,7 +86,7 @@ class BoundInputs:
             self.digests.append(hasher.digest(index, args))
             for param, name in sorted(inputs.sources(args)):
                 self.digests.append(await self._hash_source(param, name))
-                if param in inputs.module.templates:
+                if param in inputs.module.sources.templates:
                     self.digests.append(hasher.digest(inputs.rendered_template(index, name)))
         if inputs.secrets:  # a filter may have disguised one, so that masking does not find it
             hasher.needs_key = True
@@ -141,7 +141,7 @@ class BoundInputs:
 
     async def _hash_source(self, param: str, name: str) -> str:
         self.sources[name] = await self._inputs.digest(name, self.coverage)
-        if param in self._inputs.module.templates:
+        if param in self._inputs.module.sources.templates:
             self._templates.add(name)
         if self._inputs.is_plugin and self._inputs.is_source(param):
             self.plugin_sources.add(name)

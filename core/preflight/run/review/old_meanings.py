@@ -31,9 +31,9 @@ def changed_meaning(inputs: TaskInputs) -> str:
         return NEVER_IS_NEW
     if spec.builtin_action:
         return ""
-    if inputs.module.is_command:
+    if command := inputs.module.command:
         for args in inputs.items.known_args().values() or [spec.params]:
-            if change := inputs.module.changed_meaning({**spec.params, **args}):
+            if change := command.changed_meaning({**spec.params, **args}):
                 return _REFUSAL.format(change)
     if (spec.reads or spec.is_health) and _renders_tags(inputs):
         return RENDERS_DIFFERENTLY

@@ -70,17 +70,14 @@ def _selections(inputs: TaskInputs) -> dict[str, set[tuple[str, ...]]]:
     other param is rendered, because it may need the result of a task that has not run yet.
     """
     selections: dict[str, set[tuple[str, ...]]] = {}
-    module = inputs.module
-    if module.list_folder is None:
+    if inputs.module.sources.folder is None:
         return selections
     params = [
-        param
-        for param in inputs.spec.params
-        if param == module.exclude_param or inputs.is_source(param)
+        param for param in inputs.spec.params if param == "exclude" or inputs.is_source(param)
     ]
     with suppress(PreflightError):  # reported when the task runs
         for _, args in inputs.items.runnable(params):
-            patterns = tuple(texts_in(args.get(module.exclude_param)))
+            patterns = tuple(texts_in(args.get("exclude")))
             for _, name in inputs.sources(args):
                 selections.setdefault(name, set()).add(patterns)
     return selections
@@ -98,7 +95,10 @@ def _values_read(inputs: TaskInputs, plan: TargetPlan) -> Iterator[object]:
     texts = [*texts_of(replace(spec, name="")), *map(Text, texts_in(inputs.module.config))]
     for param, name in _source_names(inputs):
         yield "source", name
-        if param in inputs.module.templates and (text := inputs.template_text(name)) is not None:
+        if (
+            param in inputs.module.sources.templates
+            and (text := inputs.template_text(name)) is not None
+        ):
             texts.append(Text(text, spec.item_names, file=True))
     try:
         variables = task_vars(plan.vars, spec, texts)

@@ -119,7 +119,9 @@ def _render(inputs: TaskInputs) -> None:
 def _render_each_file(inputs: TaskInputs) -> None:
     """Render each template file that a loop's items name. One good item per file is enough."""
     items, written = inputs.items, inputs.spec.params
-    params = [param for param in inputs.module.templates if has_template(written.get(param))]
+    params = [
+        param for param in inputs.module.sources.templates if has_template(written.get(param))
+    ]
     if not (items.is_loop and params):
         return
     readers: dict[str, list[int]] = {}
@@ -151,7 +153,7 @@ def _error_of_all(inputs: TaskInputs, indexes: list[int]) -> PreflightError | No
 def _render_item(inputs: TaskInputs, index: int) -> None:
     require_facts_of_config(inputs)
     args = inputs.items.args(index)
-    for param in inputs.module.templates:
+    for param in inputs.module.sources.templates:
         name = args.get(param)
         if isinstance(name, str) and (text := inputs.read_template(name)) is not None:
             try:

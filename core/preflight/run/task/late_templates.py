@@ -12,7 +12,7 @@ def guard_templates(
     guards: TemplateGuards, context: TargetContext, inputs: TaskInputs, ctx: TaskContext
 ) -> None:
     """Raise if the file of an item that runs has a certain mistake."""
-    spec, params = inputs.spec, inputs.module.templates
+    spec, params = inputs.spec, inputs.module.sources.templates
     variables = {k: v for k, v in inputs.scope.vars.items() if k not in spec.reads.values()}
     plan = TargetPlan(host=context.host, vars=variables, tasks=[spec])
     names: dict[str, None] = {}

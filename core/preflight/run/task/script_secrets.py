@@ -34,12 +34,14 @@ _MIN_PART_CHARS = 4  # a shorter field of a secret may be in the script by chanc
 
 def guard_scripts(inputs: TaskInputs, ctx: TaskContext) -> None:
     """Raise if a secret would not arrive whole. Even the check may run a script."""
-    items, spec = inputs.items, inputs.spec
-    params = [name for name in inputs.module.scripts if "{{" in str(spec.params.get(name))]
+    items, spec, command = inputs.items, inputs.spec, inputs.module.command
+    if command is None:
+        return
+    params = [name for name in command.scripts if "{{" in str(spec.params.get(name))]
     if not params:
         return
     is_windows = ctx.target.info.runtime_kind == "windows-powershell"
-    powershell = inputs.module.runs_powershell or is_windows
+    powershell = command.runs_powershell or is_windows
     for index, _ in items.runnable(params):
         if not inputs.secrets:
             continue

@@ -98,8 +98,7 @@ class TaskSetup(msgspec.Struct, frozen=True, kw_only=True):
         if spec.is_health and modules.is_plugin(spec.module):
             module = HealthCheckPlugin(module)
 
-        has_guard_path = self.inputs.module.guard_path_param in spec.params
-        may_accept_failure = spec.tolerates_failure and has_guard_path
+        may_accept_failure = spec.tolerates_failure and "creates" in spec.params
         if self.inputs.module.is_command and (spec.handles_result or may_accept_failure):
             module = CommandModule(module, self.results)
         elif spec.read_only:
@@ -262,7 +261,7 @@ class TaskSetup(msgspec.Struct, frozen=True, kw_only=True):
 
     def _guard_params(self, ctx: TaskContext) -> None:
         """Raise if a script would break a secret, or if a template has a certain mistake."""
-        if self.inputs.module.scripts:
+        if self.inputs.module.is_command:
             from preflight.run.task.script_secrets import guard_scripts
 
             guard_scripts(self.inputs, ctx)

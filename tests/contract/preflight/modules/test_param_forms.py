@@ -42,7 +42,10 @@ class Project:
         literal = self._task(f"{name} as a literal", params)
         for path, value in _values_in(params[name], (name,)):
             for form, written, keys in self._forms(value):
-                if form == "a secret in a template" and name in BUILTINS[self.module].templates:
+                if (
+                    form == "a secret in a template"
+                    and name in BUILTINS[self.module].sources.templates
+                ):
                     continue  # that is the template's text, as in Preflight 1.0, not a file name
                 title = f"{'.'.join(map(str, path))} as {form}"
                 self.literal_of[self._task(title, _with(params, path, written), **keys)] = literal
@@ -170,8 +173,8 @@ async def test_every_form_of_a_value_gives_the_same_result(module, tmp_path, mon
     for name, params in valid.items():
         if name not in builtin.expressions:  # written like `when`, not as a value
             project.add(params, name)
-        for source in (params[key] for key in builtin.sources if key in params):
-            file = tmp_path / source / "file" if builtin.list_folder else tmp_path / source
+        for source in (params[key] for key in builtin.sources.required if key in params):
+            file = tmp_path / source / "file" if builtin.sources.folder else tmp_path / source
             assert file.is_relative_to(tmp_path)
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_text("sample")

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from preflight.interfaces.declarations import SourceParams
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs.task_basis import BasisDigests
@@ -41,7 +42,7 @@ async def test_basis_does_not_depend_on_earlier_targets(text, variables, fields)
 
 
 async def test_basis_follows_a_template_that_is_edited_between_targets(tmp_path):
-    module, shared, found = ModuleInputs(templates=("template",)), new_bases(), []
+    module, shared, found = ModuleInputs(SourceParams(templates=("template",))), new_bases(), []
     for text in ("Welcome", "Welcome to {{ room }}"):
         (tmp_path / "page").write_text(text)
         inputs = TaskInputs(TASK, Scope(vars={"room": "hall"}), module, tmp_path / "site.yml")

@@ -29,6 +29,7 @@ from preflight.events import (
     WaveChanged,
 )
 from preflight.events.bus import Bus
+from preflight.interfaces.declarations import SourceParams
 from preflight.interfaces.module import ApplyResult, CheckResult, Requirements
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host
@@ -112,7 +113,7 @@ class Fleet:
             hide=self.bus.hide,
             playbook=Path("site.yml"),
             wait_for_targets_s=options.pop("wait", 0),
-            module_inputs=lambda _: ModuleInputs(sources=("src",), templates=("src",)),
+            module_inputs=lambda _: ModuleInputs(SourceParams(("src",), templates=("src",))),
         )
         change = TaskSpec(
             key="set", name="set", module="set", params={}, barrier=options.pop("barrier", False)
