@@ -174,8 +174,14 @@ def hash_together(paths: Iterable[str]) -> str:
 
 
 # A missing sync, or a file system without fsync, is not an error. A failed write-back is.
+#
+# The sync of uutils flushes the whole machine unless it gets -d. Others would flush less with -d.
+# It is known by its place in Debian and Ubuntu, since sync --version flushes everything on macOS.
 FLUSH = r"""
+uu_sync=/usr/lib/cargo/bin/coreutils/sync one_file=
+[ ! -e $uu_sync ] || [ ! "$(command -v sync)" -ef $uu_sync ] || one_file=-d
 flush() {
+  case ${1:--f} in -f) ;; *) set -- $one_file "$@" ;; esac
   error=$(LC_ALL=C sync "$@" 2>&1) || case ${error##*: } in
     *space* | *quota* | *output\ error* | *I/O*) printf '%s\n' "$error" >&2; exit 95 ;;
     *) return 1 ;;
@@ -201,12 +207,15 @@ copy_acl() {
   acl=$(acl_tool getfacl -cn -- "$1") &&
     printf '%s\n' "$acl" | acl_tool setfacl --set-file=- -- "$2" && return
   cp --attributes-only --preserve=mode,xattr -- "$1" "$2" 2>/dev/null && return
-  echo "$1: its ACL cannot be kept; install getfacl and setfacl, or set mode" >&2
+  [ -n "$acl" ] || [ -z "${3:-}" ] || return 0
+  fix=${acl:+remove the ACL}
+  echo "$1: its ACL cannot be kept; install getfacl and setfacl, or ${fix:-set mode}" >&2
   return 1
 }
 """)
-"""Defines ``has_acl FILE...``, and ``copy_acl FROM TO``, which keeps a visible ACL or fails.
+"""Defines ``has_acl FILE...``, and ``copy_acl FROM TO [MODE]``, which keeps a visible ACL or fails.
 
+With the task's ``MODE``, it gives up an ACL that ``getfacl`` cannot read, such as that of macOS.
 ``copy_acl`` sets ``$has_copied_mode`` if ``TO`` is sure to have the read, write and execute bits.
 """
 
@@ -235,8 +244,11 @@ def mode_for_other_group(mode: int) -> int:
 
 _LOCKED_OUT = "locked-out="
 
-# Gives the new file $2 the owner and group of the file $1, whose stat_of is $old, and without $M
-# its ACL. Sets $mode to $M or the old mode, for chmod, and $lost to the names that were not kept.
+# Gives the new file $2 the owner, group and ACL of the file $1, whose stat_of is $old. Sets $mode
+# to $M or the old mode, for chmod, and $lost to the names that were not kept.
+#
+# An ACL brings the old mode with it. If that allows more than $mode, it first passes through an
+# empty file and is narrowed there, so that nobody can open the new content in the meantime.
 #
 # chown clears setuid and setgid, so it runs before chmod. If it fails, those bits are dropped, and
 # if the group is lost too, the mode is reduced as in mode_for_other_group.
@@ -265,7 +277,13 @@ keep_access() {
       mode=$((0$mode >> 6))$shared$shared
     fi
   fi
-  if [ -n "$M" ]; then mode=$M; else copy_acl "$1" "$2"; fi
+  mode=${M:-$mode} model=${2%.tmp}0.tmp
+  if [ $((0${old%%:*} & ~0$mode)) = 0 ]; then copy_acl "$1" "$2" "$M"; return; fi
+  (
+    trap 'rm -f -- "$model"' EXIT
+    rm -f -- "$model" && (set -C; : >"$model") && copy_acl "$1" "$model" "$M" &&
+      try_chmod "$mode" "$model" && copy_acl "$model" "$2" "$M"
+  )
 }
 guard_owner() {
   [ -n "$lost" ] && [ -n "${GUARD:-}" ] || return 0
@@ -362,7 +380,7 @@ def access_warnings(path: str, stderr: bytes) -> list[NamedWarning]:
 
 # Capturing a tool's errors takes a full fork, which costs half as much as the tool. So sync and mv
 # are repeated for their message if they fail. Only a failed write-back does not fail again.
-_STORE = """store() { LC_ALL=C sync "$1" || { ! flush "$1" || exit 95; }; }\n"""
+_STORE = """store() { LC_ALL=C sync $one_file "$1" || { ! flush "$1" || exit 95; }; }\n"""
 
 # A mount point can only be written in place. If that fails, its old content is put back.
 _OVERWRITE = r"""
@@ -393,8 +411,8 @@ if [ -n "$old" ]; then
   [ -z "$lost" ] || [ "${new_owner%:*}" = "${owner%:*}" ] || [ -r "$path" ] || die "$foreign"
   guard_owner "$path" "$mode"
 fi
-# Without a lost owner and special bits, the mode that cp has copied is the final one.
-if [ -z "$has_copied_mode" ] || [ -n "$lost" ] || [ "${#mode}" -gt 3 ]; then
+# Without $M, a lost owner and special bits, the mode that cp has copied is the final one.
+if [ -z "$has_copied_mode" ] || [ -n "$M$lost" ] || [ "${#mode}" -gt 3 ]; then
   $chmod "$mode" "$temporary" || exit 92
 fi
 if ! mv -f -- "$temporary" "$path" 2>/dev/null &&

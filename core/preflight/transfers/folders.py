@@ -38,6 +38,7 @@ class Access(NamedTuple):
     old_owner: str = ""
     special_bits: int = 0
     keeps_acl: bool = False
+    is_mode_absolute: bool = False  # the task gave the whole mode, so it is never reduced
     is_mode_optional: bool = False  # the task did not ask for it, so the disk may refuse it
 
 

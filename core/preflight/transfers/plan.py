@@ -515,7 +515,7 @@ class SyncPlan:
         if name in self._setuid_helpers:
             return Access(old.mode, old_owner)
         if mode is not None:
-            return Access(mode, owner, old_owner)
+            return Access(mode, owner, old_owner, keeps_acl=True, is_mode_absolute=True)
         mode = _mode_of_existing(old, entry, self._permissions)
         # Special bits stay only with the old owner, unless the task itself asks for them.
         special_bits = mode & 0o7000 & ~self._permissions.mode_for(0)

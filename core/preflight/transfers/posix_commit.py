@@ -350,7 +350,7 @@ def _staged_access_commands(names: Sequence[str], steps: Commit) -> Iterator[str
     files = {_staged_path(name, steps): steps.access[name] for name in names}
     yield f"inherit {' '.join(files)}"
     replaced = {
-        _plain_name(name): part
+        _plain_name(name): f"{part} {access.mode:o}" if access.is_mode_absolute else part
         for name, (part, access) in zip(names, files.items(), strict=True)
         if access.keeps_acl
     }
@@ -383,7 +383,11 @@ def _access_commands(access: Access, parts: str) -> Iterator[str]:
     chmod = _chmod(access)
     yield f"{chmod} {access.mode:04o} {parts}"
     reduced_mode, sets_group = mode_for_other_group(access.mode), ":" in access.owner
-    if access.keeps_acl and not sets_group and reduced_mode != access.mode:
+    if (
+        access.keeps_acl
+        and not (sets_group or access.is_mode_absolute)
+        and reduced_mode != access.mode
+    ):
         yield f"{keep_group} || {chmod} {reduced_mode:04o} {parts}"
     if access.special_bits:
         yield f"! {keep_owner} || {chmod} {access.special_bits | access.mode:04o} {parts}"

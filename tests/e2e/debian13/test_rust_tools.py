@@ -4,12 +4,16 @@ Those tests look at the target's files directly, so pytest itself runs in the la
 """
 
 import os
+import re
 import subprocess
 import sys
 
 import pytest
 
+from preflight.scripting.posix import FLUSH
+from preflight.targets.posix.files import WRITE
 from tests.support.labs import require_lab
+from tests.support.tools import needs_program
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the lab needs root")
 
@@ -60,6 +64,7 @@ cp -sf /usr/lib/cargo/bin/coreutils/* /usr/bin/
 [ /usr/bin/dd -ef /usr/bin/coreutils ]
 "$@" || exit # this shell stays, to reap orphans
 """
+IN_LAB = ["unshare", "--mount", "--pid", "--net", "--kill-child", "bash", "-ec", ENTER, "lab"]
 
 
 @pytest.mark.tier("ci")
@@ -72,11 +77,10 @@ def test_suites_name_tests_that_exist(pytestconfig):
         ).read_text()
 
 
-@pytest.mark.parametrize("suite", SUITES)
-def test_suite_passes_with_uutils_and_sudo_rs(suite, tmp_path, pytestconfig):
+def lab_environment(suite, tmp_path, pytestconfig):
     if sys.base_prefix == "/usr":
         pytest.skip("the system's Python cannot run in the lab: use tests/labs/python.sh")
-    env = {
+    return {
         "PATH": "/usr/sbin:/usr/bin",
         "LANG": "C.UTF-8",
         "HOME": "/root",
@@ -87,11 +91,29 @@ def test_suite_passes_with_uutils_and_sudo_rs(suite, tmp_path, pytestconfig):
         "PYTHON": sys.base_prefix,
         "VENV": sys.prefix,
     }
-    enter = ["unshare", "--mount", "--pid", "--net", "--kill-child", "bash", "-ec", ENTER, "lab"]
+
+
+@pytest.mark.tier("ci")
+@needs_program("strace")
+@pytest.mark.parametrize(
+    ("enter", "call"), [(IN_LAB, "fdatasync"), ([], "fsync")], ids=["uutils", "gnu"]
+)
+def test_write_flushes_only_its_file_and_folder(enter, call, tmp_path, pytestconfig):
+    path = "/tmp/file" if enter else tmp_path / "file"
+    env = lab_environment("", tmp_path, pytestconfig) | {"P": path, "M": "", "T": "new", "S": "1"}
+    script = f'({WRITE}){FLUSH}flush "$P"; flush -f /dev'
+    trace = ["strace", "-f", "-e", "trace=sync,syncfs,fsync,fdatasync", *enter, "sh", "-c", script]
+    done = subprocess.run(trace, env=env, input="a", capture_output=True, text=True, check=True)
+    assert re.findall(r"(\w*sync\w*)\(", done.stderr) == [call, call, call, "syncfs"]
+
+
+@pytest.mark.parametrize("suite", SUITES)
+def test_suite_passes_with_uutils_and_sudo_rs(suite, tmp_path, pytestconfig):
+    env = lab_environment(suite, tmp_path, pytestconfig)
     run_tests = [sys.executable, "-m", "pytest", "-n0", "-q", "--tb=short"]
     if "::" not in SUITES[suite][0]:  # a test that is named runs whatever its tier
         run_tests += ["-m", "not full"]
     if suite != "gnu_stat":
         run_tests += [f"--deselect={test}" for test in NEED_GNU_STAT]
-    done = subprocess.run([*enter, *run_tests, *SUITES[suite]], env=env, timeout=TIMEOUT_S)
+    done = subprocess.run([*IN_LAB, *run_tests, *SUITES[suite]], env=env, timeout=TIMEOUT_S)
     assert done.returncode == 0

@@ -306,29 +306,16 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
             ctx.warn(owner_warning(path, state.owner))
 
     async def prepare_write(self, state: PathState, ctx: TaskContext) -> int | None:
-        """Return the mode to write a file with, so that it is safe until :meth:`apply_script`.
-
-        Writing with a mode drops a file's ACL, which a relative mode must keep, as chmod does. So
-        such a file is written without one, after it has lost the rights that the mode takes away.
-        """
+        """Return the mode to write a file with, so that it is safe until :meth:`apply_script`."""
         await self.take_over(state, ctx)
-        mode = self._mode_before_chown(state)
-        if mode is None or self.relative_mode is None or state.kind != "file":
-            return mode
-        if state.mode & ~mode:
-            script = Permissions(mode=state.mode & mode).apply_script(state.real_path)
-            error = f"cannot set the permissions of {state.real_path}"
-            expect(await ctx.exec(script, short=True), error)
-        return None
-
-    def _mode_before_chown(self, state: PathState) -> int | None:
         if self.mode is None:
             return None
         if not self._has_group(state):
             return mode_for_other_group(self.mode)
         if not self._has_owner(state):
             return self.mode & 0o777  # setuid is meant for the new owner
-        return self.mode
+        # A relative mode that changes nothing also works on a disk that refuses chmod.
+        return None if self.relative_mode and self.mode == state.mode else self.mode
 
     def apply_script(self, path: str) -> str:
         """Return a script that sets the permissions.

@@ -7,6 +7,7 @@ import errno
 import os
 import shutil
 import stat
+import struct
 import sys
 import tempfile
 from pathlib import Path
@@ -30,6 +31,7 @@ from preflight.targets.transfer import BLOCK_BYTES, Download, Upload
 _SPECIAL_BITS = 0o7000
 _REFUSED_BY_DISK = (errno.EPERM, errno.EACCES, errno.ENOTSUP, errno.ENOSYS)  # as by FAT or SMB
 _ACL = "system.posix_acl_access"
+_ACL_MASK_AND_OTHERS = (0x10, 0x20)  # the tags in linux/posix_acl.h
 _SELINUX_LABEL = "security.selinux"
 
 
@@ -136,7 +138,12 @@ def _copy_labels(destination: Path, temporary: str) -> None:
             with contextlib.suppress(OSError):
                 os.removexattr(temporary, _ACL)  # what the folder's default ACL has granted
         else:
-            os.setxattr(temporary, _ACL, acl)
+            # The entries for the mask and for others stay closed until chmod sets them.
+            entries = (
+                struct.pack("<HHI", tag, 0 if tag in _ACL_MASK_AND_OTHERS else rights, account)
+                for tag, rights, account in struct.iter_unpack("<HHI", acl[4:])
+            )
+            os.setxattr(temporary, _ACL, acl[:4] + b"".join(entries))
 
 
 def _copy(source: Upload | BinaryIO, sink: Sink) -> None:
@@ -151,7 +158,7 @@ def _copy(source: Upload | BinaryIO, sink: Sink) -> None:
 def _set_permissions(
     temporary: str, mode: int | None, destination: Path, old: os.stat_result | None
 ) -> None:
-    """Keep the old file's owner, and its mode and ACL unless ``mode`` is set."""
+    """Keep the old file's owner and ACL, and its mode unless ``mode`` is set."""
     old_mode = stat.S_IMODE(old.st_mode) if old is not None else 0o644
     if old is not None:
         try:
@@ -166,8 +173,7 @@ def _set_permissions(
             old_mode &= ~_SPECIAL_BITS  # setuid must not pass to a different owner
             if os.stat(temporary).st_gid != old.st_gid:
                 old_mode = mode_for_other_group(old_mode)
-        if mode is None:
-            _copy_labels(destination, temporary)
+        _copy_labels(destination, temporary)
     # After chown, which clears the setuid and setgid bits.
     try:
         os.chmod(temporary, mode if mode is not None else old_mode)

@@ -19,7 +19,6 @@ from preflight.interfaces.target import Become
 from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.modules import BUILTINS
 from preflight.transfers.staging import staging_name
-from tests.support.acl import acl_of, set_acl
 from tests.support.memory import peak_kib, reset_peak_kib
 from tests.support.modules import Workbench
 
@@ -196,16 +195,6 @@ async def test_bind_mounted_file_is_written_in_place(bench: Workbench) -> None:
         subprocess.run(["umount", "--lazy", str(location)], check=True)
     assert (source.read_text(encoding="utf-8"), mode(source)) == ("newer", 0o600)
     assert sorted(os.listdir(bench.folder)) == ["hosts", "source"]
-
-
-async def test_acl_is_kept_unless_mode_is_set(bench: Workbench) -> None:
-    location = bench.folder / "f"
-    location.touch()
-    acl = set_acl(location)
-    await bench.converge("file", dest=str(location), content="new")
-    assert (acl_of(location), mode(location)) == (acl, 0o640)
-    await bench.converge("file", dest=str(location), content="newer", mode="0600")
-    assert acl_of(location) == b""
 
 
 async def test_reports_read_only_file_system(bench: Workbench) -> None:

@@ -15,6 +15,9 @@ from preflight.targets.posix.files import WRITE
 from preflight.targets.transfer import Upload
 from tests.support.acl import acl_of, set_acl
 from tests.support.bare import bare_path, needs_busybox
+from tests.support.content import FILM, web
+
+__all__ = ["web"]
 
 pytestmark = [needs_busybox, pytest.mark.skipif(not shutil.which("setfacl"), reason="needs acl")]
 
@@ -34,11 +37,11 @@ async def write_by_script(bench, path, mode=""):
         bench.ctx.warn(warning)
 
 
-async def write_by_sync(bench, path):
+async def write_by_sync(bench, path, mode=None):
     source = bench.folder / "source"
-    source.mkdir()
+    source.mkdir(exist_ok=True)
     (source / path.name).write_text("new")
-    await bench.converge("sync", src=str(source), dest=str(path.parent))
+    await bench.converge("sync", src=str(source), dest=str(path.parent), mode=mode)
 
 
 WRITERS = pytest.mark.parametrize("write", [write_by_script, write_by_sync])
@@ -96,11 +99,12 @@ async def test_busybox_replaces_a_file_in_use(bench, path, warnings, monkeypatch
 
 
 @WRITERS
-async def test_an_acl_that_cannot_be_kept_stops_the_write(bench, path, monkeypatch, write):
+@pytest.mark.parametrize("mode", [(), ("0640",), ("0600",)])
+async def test_an_acl_that_cannot_be_kept_stops_the_write(bench, path, monkeypatch, write, mode):
     acl = set_acl(path)
     monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS, own={"setfacl": REFUSED}))
     with pytest.raises(PreflightError, match="its ACL cannot be kept; install getfacl"):
-        await write(bench, path)
+        await write(bench, path, *mode)
     assert (path.read_text(), access(path)) == ("old", (0o640, acl))
 
 
@@ -112,8 +116,84 @@ async def test_a_system_without_acl_tools_keeps_only_the_mode(bench, path, monke
     assert (path.read_text(), access(path)) == ("new", (0o640, b""))
 
 
-async def write_in_python(_bench, path):
-    write_file(Upload(str(path), b"new"), ".new", None)
+async def write_in_python(_bench, path, mode=None):
+    write_file(Upload(str(path), b"new"), ".new", mode and int(mode, 8))
+
+
+def getfacl(path):
+    return subprocess.check_output(["getfacl", "-cnp", path], text=True)
+
+
+def acl_after_chmod(path, mode):
+    """Give ``path`` an ACL, and return what the real chmod makes of that ACL."""
+    twin = path.parent.with_name("twin")
+    twin.mkdir() if path.is_dir() else twin.touch()
+    subprocess.run(["setfacl", "--set=u::rw,u:33:rw,g::-,o::r", path, twin], check=True)
+    subprocess.run(["chmod", mode, twin], check=True)
+    return getfacl(twin)
+
+
+@pytest.mark.tier("full", mode="0775")
+@pytest.mark.tier("full", mode="0600", tools="busybox")
+@pytest.mark.parametrize("write", [write_by_script, write_by_sync, write_in_python])
+@pytest.mark.parametrize("tools", ["gnu", "busybox"])
+@pytest.mark.parametrize("mode", ["0600", "0640", "0775"])
+async def test_a_mode_does_to_an_acl_what_chmod_does(bench, path, monkeypatch, write, tools, mode):
+    expected = acl_after_chmod(path, mode)
+    with monkeypatch.context() as patch:
+        if tools == "busybox":
+            patch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS))
+        await write(bench, path, mode)
+    assert (path.read_text(), getfacl(path), os.listdir(path.parent)) == ("new", expected, ["f"])
+
+
+@pytest.mark.tier("full", group=33)
+@pytest.mark.parametrize("module", ["file", "download", "sync", "directory"])
+@pytest.mark.parametrize("group", [None, pytest.param(33, marks=needs_root)])
+@pytest.mark.parametrize("content", ["old", "new"])
+async def test_each_module_treats_an_acl_as_chmod_does(bench, path, web, module, group, content):
+    (bench.folder / "source").mkdir()
+    (bench.folder / "source" / "f").write_text(content)
+    if module == "directory":
+        path.unlink()
+        path.mkdir()
+    elif module == "download" and content == "old":
+        path.write_bytes(FILM)
+    args = {
+        "file": {"dest": str(path), "content": content},
+        "download": {"dest": str(path), "url": web.url},
+        "sync": {"dest": str(path.parent), "src": "source"},
+        "directory": {"path": str(path)},
+    }
+    expected = acl_after_chmod(path, "0750")
+    await bench.converge(module, **args[module], mode="0750", group=group)
+    assert getfacl(path) == expected
+
+
+@pytest.mark.parametrize("write", [write_by_script, write_in_python])
+async def test_new_content_never_has_the_wider_old_mode(bench, path, monkeypatch, write):
+    """Whoever opens the temporary file in that moment could read it for good."""
+    acl_after_chmod(path, "0600")
+    log, chmod = bench.folder / "log", os.chmod
+    record = f"{shutil.which('stat')} -c %a {path.parent}/.new >>{log}"
+    spy = {"chmod": f'{record}; exec {shutil.which("chmod")} "$@"'}
+    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS, own=spy))
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "chmod", lambda *args: (os.system(record), chmod(*args)))
+        await write(bench, path, "0600")
+    assert set(log.read_text().split()) == {"600"}
+
+
+@WRITERS
+async def test_only_a_mode_replaces_an_acl_that_no_tool_reads(bench, path, monkeypatch, write):
+    """As on macOS, ls shows the ACL, and nothing can copy it."""
+    set_acl(path)
+    tools = {**NO_ACL_TOOLS, "ls": f'exec {shutil.which("ls")} "$@"'}
+    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS, own=tools))
+    with pytest.raises(PreflightError, match="or set mode"):
+        await write(bench, path)
+    await write(bench, path, "0600")
+    assert (path.read_text(), access(path)) == ("new", (0o600, b""))
 
 
 @needs_root

@@ -40,14 +40,16 @@ def write(path: Path, text: str, mode: str = "") -> None:
     subprocess.run(["sh", "-c", WRITE], input=text.encode(), env={**os.environ, **env}, check=True)
 
 
-def test_acl_is_kept_unless_a_mode_is_set(tmp_path: Path) -> None:
+def test_acl_is_kept_and_a_mode_sets_its_mask(tmp_path: Path) -> None:
     path = tmp_path / "f"
     path.touch()
     acl = set_acl(path)
     write(path, "new")
     assert (path.read_text(), path.stat().st_mode & 0o777, acl_of(path)) == ("new", 0o640, acl)
     write(path, "newer", "600")
-    assert (path.stat().st_mode & 0o777, acl_of(path)) == (0o600, b"")
+    assert path.stat().st_mode & 0o777 == 0o600
+    write(path, "newest", "640")
+    assert (acl_of(path), os.listdir(tmp_path)) == (acl, ["f"])
 
 
 def test_acl_is_kept_without_getfacl(tmp_path, monkeypatch):
