@@ -6,6 +6,9 @@
 ```
 
 To add members, use the `groups` param of [user](user.md).
+
+On Linux, the task does not remove a group that [gives preflight's own account its SSH login or
+sudo](../warnings.md#login_key_removed).
 """
 
 from __future__ import annotations
@@ -28,6 +31,7 @@ from preflight.module_support.elevation import ALWAYS
 from preflight.module_support.params import bind, invalid
 from preflight.module_support.script_output import LOOK_UP, NEED, assign, expect, fields, flush
 from preflight.module_support.trial import Machine, Trial, ensure_trial
+from preflight.modules.accounts import lockout
 from preflight.modules.user import POSIX_NAME, AccountId, GroupName
 
 _INSPECT = """
@@ -35,6 +39,9 @@ need getent awk groupadd groupmod groupdel
 gid=
 if look_up group "$name"; then gid=${entry#*:*:}; gid=${gid%%:*}; fi
 echo "gid=$gid"
+case " $(id -G -- "$(getent passwd "$login_uid" | cut -d: -f1)" 2>/dev/null) " in
+  *" ${gid:-none} "*) echo has_login=true ;;
+esac
 [ -z "$gid" ] || awk -F: -v gid="$gid" '$4 == gid { print "primary_of=" $1 }' /etc/passwd
 if [ -n "$new_gid" ] && look_up group "$new_gid"; then echo "gid_owner=${entry%%:*}"; fi
 """
@@ -57,6 +64,7 @@ class Group(msgspec.Struct, frozen=True, kw_only=True):
     gid: str
     primary_of: str = ""  # an account that has it as its primary group
     gid_owner: str = ""  # the group that has the requested ID
+    has_login: bool = False  # the account that preflight is logged in with is a member
 
 
 class GroupModule(PosixModule[GroupParams, Group]):
@@ -76,12 +84,13 @@ class GroupModule(PosixModule[GroupParams, Group]):
         """Share the lock of the ``user`` module, which also writes /etc/group."""
         return [("accounts",)]
 
-    def inspect_script(self, params: GroupParams, _ctx: TaskContext) -> str:
-        return NEED + LOOK_UP + assign(name=params.name, new_gid=params.gid) + _INSPECT
+    def inspect_script(self, params: GroupParams, ctx: TaskContext) -> str:
+        variables = assign(name=params.name, new_gid=params.gid, login_uid=ctx.target.account.uid)
+        return NEED + LOOK_UP + variables + _INSPECT
 
     def parse(self, params: GroupParams, result: ExecResult) -> Group:
         expect(result, f"cannot inspect {self.title(params)}")
-        return msgspec.convert(fields(result.text), Group)
+        return msgspec.convert(fields(result.text), Group, strict=False)
 
     def diff(self, params: GroupParams, group: Group) -> Diff:
         """Compare the group with the params; raise if the system would refuse the change."""
@@ -110,10 +119,28 @@ class GroupModule(PosixModule[GroupParams, Group]):
             verb, command = "changed", f"groupmod {gid}"
         else:
             verb, command = "created", f"groupadd {gid} {'-r' if params.system else ''}"
-        script = f"{NEED}{command} -- {shlex.quote(params.name)} || exit{flush('/etc')}"
+        step = f"{command} -- {shlex.quote(params.name)} || exit"
         title = self.title(params)
-        state = await self.run_change(script, params, ctx, error=f"{title} could not be {verb}")
+        error = f"{title} could not be {verb}"
+        if group.has_login:
+            result = await ctx.exec(NEED + await _guarded(step, params, group, ctx) + flush("/etc"))
+            lockout.report(result, ctx)
+            expect(result, error)
+            return Applied(message=f"{verb} {title}")
+        state = await self.run_change(NEED + step + flush("/etc"), params, ctx, error=error)
         return Applied(state=state, message=f"{verb} {title}")
+
+
+async def _guarded(step: str, params: GroupParams, group: Group, ctx: TaskContext) -> str:
+    """Return ``step`` with the guard against a lockout, for a group that the login is in."""
+    name = shlex.quote(params.name)
+    if params.ensure == "present":
+        return await lockout.guard(step, ctx, undo=f"groupmod -g {group.gid} -- {name}")
+    # A membership is easier to put back than a whole group, so the login leaves the group first.
+    leave = f"""
+others=$(echo "$old_groups" | tr , '\\n' | grep -vxF -e {name} | paste -sd, -)
+usermod -G "$others" -- "$login" || exit"""
+    return await lockout.guard(leave, ctx) + step
 
 
 def _trial(machine: Machine) -> Trial:

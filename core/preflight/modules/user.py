@@ -14,12 +14,28 @@ password with `!`, use `password_hash`.
 
 Neither param ever appears in a script or on a command line of the target.
 
+## Change an account's home folder
+
+If `home` changes, the task moves the old home there, but only if the account owns that folder. A
+system directory such as `/var/www`, or a folder that holds another account's home, stays where it
+is, and the account gets a new home. If a move fails, the account keeps its old home.
+
+The task creates a missing `home` with its parents, except `/nonexistent`. A folder that already
+exists keeps its owner and its files, and nothing moves into it. If a regular account cannot write
+to that folder, the task's result says so.
+
+## Lockout protection for the account that preflight logs in with
+
+A task fails, and changes nothing, if it would [take the SSH login or sudo from the account that
+preflight is logged in with](../warnings.md#login_key_removed). For example, `only_groups` must keep
+the group that grants sudo. To retire that account, let preflight log in with another account.
+
 ## Remove or change an account that is in use
 
 <!-- help: account in use -->
 
 Linux does not remove an account, or change its `uid` or `home`, while one of its programs runs. A
-dry run does not detect this problem.
+dry run detects this problem only for the account that preflight is logged in with.
 
 For example, to remove the account `pi`, first let preflight log in as another account. Then turn
 off the auto-login of `pi`, or move the auto-login to another account, and restart the target. If
@@ -83,12 +99,14 @@ from preflight.module_support.script_output import (
     padded,
 )
 from preflight.module_support.trial import Machine, Trial, ensure_trial
+from preflight.modules.accounts import homes, lockout
+from preflight.modules.accounts.homes import Home
 from preflight.warnings import NamedWarning, Warn
 
 # This file has the params for all platforms, and the POSIX module; windows/user.py has the rest.
 # _INSPECT reports the account, _changes compares it with the params, and _steps builds the commands
 # that make those changes. The password travels on stdin, so it is never in a script or on a command
-# line.
+# line. accounts/homes.py handles the home folder, and accounts/lockout.py protects the login.
 
 POSIX_NAME = re.compile(r"(?![0-9]+$)[A-Za-z0-9_.][A-Za-z0-9_.@-]*\$?")
 _GROUP = re.compile(rf"[0-9]+|{POSIX_NAME.pattern}")
@@ -97,8 +115,6 @@ AccountName = Annotated[str, Meta(pattern=_NAME, max_length=256, description="an
 GroupName = Annotated[str, Meta(pattern=_NAME, max_length=256, description="a group name")]
 AccountId = Annotated[int, Meta(ge=0, le=4294967294, description="an integer from 0 to 4294967294")]
 
-# A home directly inside one of these is a system directory and is never removed.
-_SYSTEM_PARENTS = ("/", "/usr", "/usr/local", "/var", "/etc", "/boot", "/bin", "/sbin", "/lib")
 _FIRST_REGULAR_UID = 1000
 _IN_USE = 8  # the exit code of userdel and usermod
 _LOCK_MARKER = re.compile(r"[!*]+|!locked|\*(LK|NP|LOCKED)\*")
@@ -130,12 +146,13 @@ done
 if [ -n "$new_primary" ]; then
   if look_up group "$new_primary"; then echo "new_primary=$entry"; else echo noprimary=yes; fi
 fi
-[ -z "$shell" ] || [ -x "$shell" ] || echo noshell=yes
+if [ -f "$shell" ] && [ -x "$shell" ]; then echo "real_shell=$(readlink -f -- "$shell")"
+elif [ -n "$shell" ]; then echo noshell=yes
+fi
 look_up passwd "$name" || exit 0
 echo "entry=$entry"
 home=$(printf '%s\n' "$entry" | cut -d: -f6)
-[ -d "$home" ] && echo home=directory
-[ -e "$home" ] || [ -L "$home" ] || echo home=missing
+inspect_home
 echo "groups=$(id -nG -- "$name")"
 [ -n "$kind" ] || exit 0
 password=$line
@@ -153,15 +170,7 @@ case $kind-$shadow in
 esac
 exit 0
 """
-# useradd records the account before it creates the home, so an interruption can leave it without.
-_CREATE_HOME = """
-if [ ! -e "$home" ]; then
-  staging=$home.preflight-new
-  rm -rf -- "$staging" && mkdir -p -m 700 -- "$staging" || exit 1
-  [ ! -d /etc/skel ] || cp -RP /etc/skel/. "$staging" || exit 1
-  chown -hR -- "$name:" "$staging" && mv -- "$staging" "$home" || exit 1
-fi
-"""
+_READ_HOME = 'home=$(getent passwd "$name" | cut -d: -f6)'
 
 
 class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -184,8 +193,8 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     group, or on Windows in `Users`. If `groups` is a template that evaluates to `none`, the account
     stays in all its groups."""
     home: Path_ | None = None
-    """POSIX only: the home folder. The contents of the old home move there, unless the new folder
-    already exists."""
+    """POSIX only: the home folder. The old home [moves there](#change-an-accounts-home-folder) if
+    the account owns it, unless the new folder already exists."""
     shell: Path_ | None = None
     """POSIX only: the login shell."""
     uid: AccountId | None = None
@@ -193,7 +202,8 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     system: bool = False
     """POSIX only: creates a system account, which has no home folder unless you set `home`."""
     remove_home: bool = False
-    """With `ensure: absent`, also removes the home folder or Windows profile."""
+    """With `ensure: absent`, also removes the home folder or Windows profile. The task fails if the
+    folder is not the account's own, is a link, or contains a mount point."""
     enabled: bool | None = None
     """Windows only: enables or disables the account. By default, the task does not change this
     setting."""
@@ -225,18 +235,16 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     """The state of an account.
 
     ``password`` is ``same``, ``other`` or ``unknown``, or empty if the task sets none.
-    ``home_missing`` means that nothing exists at that path, not even a broken link.
     ``groups`` begins with the primary group. ``new_primary`` is the name of the requested primary
     group, or empty if the account has it already or the task sets none.
     """
 
     exists: bool = False
     uid: str = ""
-    home: str = ""
-    home_exists: bool = False
-    home_missing: bool = False
+    home: Home = Home()
     shell: str = ""
     shell_missing: bool = False  # the requested one
+    real_shell: str = ""  # the requested one, with links resolved
     groups: list[str] = []
     new_primary: str = ""
     password: str = ""
@@ -280,7 +288,12 @@ class UserModule(StateModule[UserParams, Account]):
         if missing and params.ensure == "present" and not ctx.unapplied:
             message = f"cannot add {params.name} to {', '.join(missing)}"
             raise ModuleError(f"{message}: no such group; create it first with a group task")
-        return msgspec.structs.replace(account, shell_missing="noshell" in fields(result.text))
+        if account.uid == str(ctx.target.account.uid) and _needs_idle_account(params, account):
+            problem = f"Linux does not remove {params.name}, or change its uid or home"
+            cause = "while preflight is logged in with that account"
+            fix = "log in with another account; see 'preflight help account in use'"
+            raise ModuleError(f"{problem}, {cause}: {fix}", obstacle=params.name)
+        return account
 
     def warnings(
         self, params: UserParams, account: Account, diff: Diff, ctx: TaskContext
@@ -293,8 +306,14 @@ class UserModule(StateModule[UserParams, Account]):
             is_set = params.ensure == "present" and bool(diff.changes)
             found.append(NamedWarning(Warn.LOGIN_IMPOSSIBLE, message, is_advisory=not is_set))
         # These shells are meant to prevent a login, so it does not matter if they are missing.
-        is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")
-        if account.shell_missing and not (is_barrier or ctx.unapplied):
+        is_barrier = any(map(lockout.runs_no_commands, (params.shell or "", account.real_shell)))
+        is_missing = account.shell_missing and not (is_barrier or ctx.unapplied)
+        is_ssh_login = ctx.is_remote and lockout.is_login(params.name, account.uid, ctx)
+        if is_ssh_login and params.shell != account.shell and (is_barrier or is_missing):
+            consequence = f"it could not run commands over SSH with the shell {params.shell}"
+            fix = "log in with another account" if is_barrier else "install that shell first"
+            found.append(lockout.warning(params.name, consequence, fix))
+        elif is_missing:
             found.append(
                 NamedWarning(
                     Warn.LOGIN_IMPOSSIBLE,
@@ -317,11 +336,21 @@ class UserModule(StateModule[UserParams, Account]):
             if not account.exists:
                 return Diff(message=f"{title} does not exist")
             changes = _removal_changes(params, account)
-            home = [account.home] if params.remove_home and account.home_exists else []
+            home = [account.home.path] if params.remove_home and account.home.exists else []
             return Diff(changes=changes, message=f"{title} would be removed", removes=home)
-        if changes := _changes(params, account):
-            return Diff(changes=changes, message=f"{title} would be {_verb(params, account)}")
-        return Diff()
+        changes = _changes(params, account)
+        implied: list[Change] = []
+        if new_home := _new_home(params, account):
+            account.home.expect_replaceable(new_home)
+            if note := _old_home_note(params, account):
+                implied.append(Change.of(params.name, "old home", after=note))
+        elif params.home and _needs_home(params, account) and not _lost_home(params, account):
+            # An earlier task may create this folder, which must not void the review of the rest.
+            (implied if changes else changes).append(
+                Change.of(params.name, "home", after=params.home)
+            )
+        message = f"{title} would be {_verb(params, account)}"
+        return Diff(changes=changes, implied=implied, message=message) if changes else Diff()
 
     def unmet(self, params: UserParams, account: Account) -> list[Change]:
         """Trust a password that has just been set, even if it cannot be compared."""
@@ -333,9 +362,16 @@ class UserModule(StateModule[UserParams, Account]):
         self, params: UserParams, account: Account, _diff: Diff, ctx: TaskContext
     ) -> Applied[Account]:
         """Change the account and inspect it again in the same round trip."""
-        steps = "\n".join(_steps(params, account)) + flush("/etc")
-        script = f"{_preamble(params)}(\n{steps}\n) </dev/null >&2 || exit\n{_INSPECT}"
-        result = await ctx.exec(script, stdin=_stdin(params))
+        group_step = _usermod(_group_options(params, account)) if account.exists else ""
+        is_at_risk = bool(group_step) or _needs_password(params, account)
+        if is_at_risk and lockout.is_login(params.name, account.uid, ctx):
+            group_step = await lockout.guard(group_step, ctx, new_hash=_hash_marker(params))
+        steps = "\n".join(_steps(params, account, group_step)) + flush("/etc")
+        script = f"{_preamble(params)}(\n{steps}\n) </dev/null >&2 || exit\n"
+        if _gets_home(params, account):
+            script += _READ_HOME + homes.TEST_ACCESS
+        result = await ctx.exec(script + _INSPECT, stdin=_stdin(params))
+        lockout.report(result, ctx)
         title, verb = self.title(params), _verb(params, account)
         if result.exit_code == _IN_USE:
             problem = f"{title} could not be {verb} while it is logged in or runs a service"
@@ -345,7 +381,23 @@ class UserModule(StateModule[UserParams, Account]):
             )
             raise ModuleError(f"{problem} ({error_summary(result)}): {fix}")
         expect(result, f"{title} could not be {verb}")
-        return Applied(state=_parse(result.text, params), message=f"{verb} {title}")
+        after = _parse(result.text, params)
+        notes = [f"{verb} {title}", _old_home_note(params, account)]
+        if "home_is_unwritable" in fields(result.text) and _is_regular(params, after):
+            notes.append(_report_unwritable_home(params, after, ctx))
+        return Applied(state=after, message="; ".join(filter(None, notes)))
+
+
+def _report_unwritable_home(params: UserParams, account: Account, ctx: TaskContext) -> str:
+    """Return the note for the result. Warn too, unless it may be the chroot of an SFTP account."""
+    if not account.home.exists:  # such as /nonexistent or /dev/null
+        return ""
+    note = f"{params.name} cannot write to its home {account.home.path}"
+    if not lockout.runs_no_commands(account.shell):
+        fix = "set the folder's owner with a directory task"
+        # A later task may do just that.
+        ctx.warn(Warn.LOGIN_IMPOSSIBLE.saying(f"{note}: {fix}", is_advisory=True))
+    return note
 
 
 def bind_user(args: Args) -> UserParams:
@@ -395,8 +447,10 @@ def _preamble(params: UserParams) -> str:
         groups=" ".join(params.groups),
         kind=params.secret[0],
         shell=params.shell,
+        new_home=params.home,
+        remove_home=params.remove_home and params.ensure == "absent",
     )
-    return NEED + LOOK_UP + (_READ_PASSWORD if _stdin(params) else "") + variables
+    return NEED + LOOK_UP + homes.INSPECT + (_READ_PASSWORD if _stdin(params) else "") + variables
 
 
 def _stdin(params: UserParams) -> bytes:
@@ -413,14 +467,14 @@ def _parse(output: str, params: UserParams) -> Account:
     if "noprimary" in values:
         group = str(params.group)
     if len(entry) < 7:
-        return Account(new_primary=group)
+        return Account(new_primary=group, shell_missing="noshell" in values)
     return Account(
         exists=True,
         uid=entry[2],
-        home=entry[5],
-        home_exists=values.get("home") == "directory",
-        home_missing=values.get("home") == "missing",
+        home=Home.parse(entry[5], values),
         shell=entry[6],
+        shell_missing="noshell" in values,
+        real_shell=values.get("real_shell", ""),
         groups=values.get("groups", "").split(),
         new_primary="" if gid == entry[3] else group,
         password=values.get("password", ""),
@@ -437,24 +491,65 @@ def _needs_password(params: UserParams, account: Account) -> bool:
     return bool(params.secret[0]) and (not account.exists or account.password != "same")
 
 
+def _hash_marker(params: UserParams) -> str:
+    """Return the mark of a locked password, "$" for any other, or nothing if the task sets none."""
+    kind, secret = params.secret
+    if kind == "hash" and secret[0] in "!*":
+        return secret[0]
+    return "$" if kind else ""
+
+
+def _needs_idle_account(params: UserParams, account: Account) -> bool:
+    """Return whether the tools refuse the change while one of the account's programs runs."""
+    has_new_uid = params.uid is not None and str(params.uid) != account.uid
+    return params.ensure == "absent" or has_new_uid or bool(_new_home(params, account))
+
+
+def _is_regular(params: UserParams, account: Account) -> bool:
+    uid = int(account.uid if params.uid is None else params.uid)
+    return not params.system and uid >= _FIRST_REGULAR_UID
+
+
+def _new_home(params: UserParams, account: Account) -> str:
+    """Return the home that replaces the one of an existing account, or an empty string."""
+    if params.home is None or params.ensure == "absent" or not account.exists:
+        return ""
+    is_same = params.home.rstrip("/") == account.home.path.rstrip("/")  # usermod drops that slash
+    return "" if is_same else params.home
+
+
+def _gets_home(params: UserParams, account: Account) -> bool:
+    """Return whether the task gives the account a folder that may already exist."""
+    return not account.exists or bool(_new_home(params, account))
+
+
+def _lost_home(params: UserParams, account: Account) -> bool:
+    """Return whether a regular account's home in /home is missing, as after a cancelled useradd."""
+    home = account.home
+    return home.is_missing and _is_regular(params, account) and home.path.startswith("/home/")
+
+
 def _needs_home(params: UserParams, account: Account) -> bool:
-    """Return whether a regular account's home in /home is missing. Others may have none."""
-    return (
-        account.home_missing
-        and not params.system
-        and int(account.uid if params.uid is None else params.uid) >= _FIRST_REGULAR_UID
-        and (params.home or account.home).startswith("/home/")
-    )
+    """Return whether an existing account's home may have to be created."""
+    if params.home is None:
+        return _lost_home(params, account)
+    is_wanted = not homes.means_no_home(params.home)
+    return is_wanted and (account.home.is_missing or bool(_new_home(params, account)))
+
+
+def _old_home_note(params: UserParams, account: Account) -> str:
+    """Return what the operator must know if the account leaves its old home behind."""
+    new_home, home = _new_home(params, account), account.home
+    reason = home.why_it_stays(new_home) if new_home and home.exists else ""
+    return reason and f"{home.path} stays where it is, because {reason}"
 
 
 def _removal_changes(params: UserParams, account: Account) -> list[Change]:
     changes = [Change(path=params.name, before="an account", after=None)]
     if params.remove_home:
-        if posixpath.dirname(posixpath.normpath(account.home or "/")) in _SYSTEM_PARENTS:
-            message = f"the system directory {account.home} is never removed: omit remove_home"
-            raise ModuleError(message, obstacle=params.name)
-        if account.home_exists:
-            changes.append(Change.of(params.name, "home", before=account.home, after=None))
+        account.home.expect_removable()
+        if account.home.exists:
+            changes.append(Change.of(params.name, "home", before=account.home.path, after=None))
     return changes
 
 
@@ -472,8 +567,8 @@ def _changes(params: UserParams, account: Account) -> list[Change]:
 
     if params.uid is not None and str(params.uid) != account.uid:
         add("uid", account.uid, str(params.uid))
-    if params.home is not None and params.home != account.home:
-        add("home", account.home, params.home)
+    if params.home is not None and _gets_home(params, account):
+        add("home", account.home.path, params.home)
     if params.shell is not None and params.shell != account.shell:
         add("shell", account.shell, params.shell)
     if account.new_primary:
@@ -482,8 +577,8 @@ def _changes(params: UserParams, account: Account) -> list[Change]:
     groups = _desired_groups(params, account)
     if groups != _with_new_primary(account):
         add("groups", ",".join(account.groups), ",".join(groups))
-    if _needs_home(params, account) and params.home in (None, account.home):
-        changes.append(Change.of(name, "home", before=None, after=account.home))
+    if _lost_home(params, account) and not _new_home(params, account):
+        changes.append(Change.of(name, "home", before=None, after=account.home.path))
     if _needs_password(params, account):
         known = "unknown" if account.password == "unknown" else "another one"
         add("password", known, "the given one")
@@ -506,31 +601,33 @@ def _desired_groups(params: UserParams, account: Account) -> list[str]:
     return [*kept, *(group for group in params.groups if group not in kept)]
 
 
-def _steps(params: UserParams, account: Account) -> list[str]:
+def _steps(params: UserParams, account: Account, group_step: str) -> list[str]:
     """Return the shell commands for the change. They use the variables of :func:`_preamble`."""
     if params.ensure == "absent":
-        if not (params.remove_home and account.home_exists):
+        if not (params.remove_home and account.home.exists):
             return ['userdel -- "$name" || exit']
-        parent = posixpath.dirname(posixpath.normpath(account.home))
+        parent = posixpath.dirname(posixpath.normpath(account.home.path))
         return ['userdel -r -- "$name" || exit', flush(shlex.quote(parent))]
-    steps = [
-        "need chpasswd",
-        _usermod_script(params, account) if account.exists else _useradd_script(params),
-    ]
-    steps.append('home=$(getent passwd "$name" | cut -d: -f6); home=${home%/}')
+    steps = ["need chpasswd"]
+    if account.exists:
+        steps += _usermod_steps(params, account, group_step)
+    else:
+        steps.append(_useradd_script(params))
+    steps.append(_READ_HOME)
     if _needs_home(params, account):
-        steps.append(_CREATE_HOME)
+        steps.append(homes.CREATE)
     if _needs_password(params, account):
         flag = " -e" if params.password_hash else ""
         steps.append(f"""printf '%s:%s\\n' "$name" "$line" | chpasswd{flag} || exit 1""")
-    if not account.home_exists or params.home not in (None, account.home):
+    if not account.home.exists or _new_home(params, account):
         # No later check would notice files in a new home that a power cut has emptied.
         steps.append(flush('"$home"'))
     return steps
 
 
 def _useradd_script(params: UserParams) -> str:
-    options = ["-M" if params.system and params.home is None else "-m"]
+    is_homeless = params.system if params.home is None else homes.means_no_home(params.home)
+    options = ["-M" if is_homeless else "-m"]
     if params.system:
         options.append("-r")
     if params.uid is not None:
@@ -553,24 +650,22 @@ def _useradd_script(params: UserParams) -> str:
     )
 
 
-def _usermod_script(params: UserParams, account: Account) -> str:
-    options: list[str] = []
+def _usermod_steps(params: UserParams, account: Account, group_step: str) -> list[str]:
+    """Change an existing account. The steps that may be refused come before all others."""
+    steps: list[str] = []
+    if new_home := _new_home(params, account):
+        is_moved = account.home.moves_to(new_home)
+        steps.append(_READ_HOME + homes.MOVE if is_moved else _usermod(["-d", new_home]))
     if params.uid is not None and str(params.uid) != account.uid:
-        options += ["-u", str(params.uid)]
+        steps.append(_usermod(["-u", str(params.uid)]))
+    steps.append(group_step)  # the login's home and uid never change, so this is its first step
     if params.shell is not None and params.shell != account.shell:
-        options += ["-s", params.shell]
-    options += _group_options(params, account)
-    lines: list[str] = []
-    if params.home is not None and params.home != account.home:
-        options += ["-d", params.home]
-        if account.home_exists:  # move the contents, unless the new home already exists
-            home = shlex.quote(params.home)
-            lines.append(f"move=-m; [ -e {home} ] && move=")
-    if options:
-        move = "${move:-} " if lines else ""
-        rest = shlex.join([*options, "--", params.name])
-        lines.append(f"usermod {move}{rest} || exit")
-    return "\n".join(lines)
+        steps.append(_usermod(["-s", params.shell]))
+    return steps
+
+
+def _usermod(options: list[str]) -> str:
+    return f'usermod {shlex.join(options)} -- "$name" || exit' if options else ""
 
 
 def _group_options(params: UserParams, account: Account) -> list[str]:

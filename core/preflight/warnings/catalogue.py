@@ -1020,17 +1020,27 @@ class Warn(WarningName):
 
     LOGIN_IMPOSSIBLE = Declared("login_impossible", Default.GUARD, Topic.SYSTEM)
     """The `password_hash` of a `user` task is not a hash, so it would lock the account. You get
-    only a warning if the account's `shell` is not installed.
+    only a warning if the account's `shell` is not installed, or if the account cannot write to the
+    home that the task has given it.
 
-    **Fix:** Use `password` instead of `password_hash`, or install the shell. To lock the account,
-    write `"!"`.
+    **Fix:** Use `password` instead of `password_hash`, install the shell, or set the home's owner
+    with a `directory` task. To lock the account, write `"!"`.
     """
 
     LOGIN_KEY_REMOVED = Declared("login_key_removed", Default.GUARD, Topic.SYSTEM)
-    """An `authorized_key` task would remove the key that preflight has logged in with.
+    """A task would take the SSH login or sudo from the account that preflight is logged in with:
 
-    **Fix:** First add the new key, then set the host's `private_key` to it, and only then remove
-    the old key.
+    - An `authorized_key` task would remove the key that preflight has logged in with.
+    - A `user` task would set a `shell` that is missing or runs no commands, such as `nologin`.
+    - A `user` or `group` task would change the account's groups so that sudo or sshd refuses it.
+    - A `user` task would lock a password that sudo or the login needs.
+
+    To judge a change of groups, the task makes the change, asks sudo and sshd, and puts the groups
+    back if necessary. A dry run therefore detects only the first two cases.
+
+    **Fix:** First set up what replaces the old access, such as a sudo rule that names the account.
+    To replace a key, add the new key, then set the host's `private_key` to it, and only then remove
+    the old key. To retire the account, let preflight log in with another account.
     """
 
     NEEDS_FIRST_SIGN_IN = Declared("needs_first_sign_in", Default.WARN, Topic.SYSTEM)

@@ -1,0 +1,1 @@
+"""What the POSIX modules ``user`` and ``group`` need besides the account tools."""
