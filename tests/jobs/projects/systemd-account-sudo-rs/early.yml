@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: Leave sudo before anything replaces it
+    user: {name: deploy, groups: [], only_groups: true}

@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: No password
+    user: {name: deploy, password_hash: "!"}
