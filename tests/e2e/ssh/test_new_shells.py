@@ -99,6 +99,7 @@ def test_the_old_local_shell_goes_on_if_sudo_refuses(folder):
         groups.write("films:x:47100:plain\n")
     (folder / "etc/sudo.conf").write_text("Set group_source dynamic\n")
     leave = {"user": {"name": "plain", "groups": ["video"], "only_groups": True}}
+    leave["ignore_warnings"] = ["login_key_removed"]  # losing sudo is the point of this test
     sandbox.write(
         playbook(
             [{"directory": {"path": f"{folder}/a"}}, leave, {"directory": {"path": f"{folder}/b"}}]
