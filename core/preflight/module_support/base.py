@@ -7,7 +7,7 @@ import secrets
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from typing import Generic, TypeVar, cast
+from typing import Generic, Required, TypedDict, TypeVar, Unpack, cast
 
 import msgspec
 
@@ -262,46 +262,61 @@ class PosixModule(StateModule[P, S]):
         return self.parse(params, await ctx.exec(self.inspect_script(params, ctx), short=True))
 
     async def run_change(
-        self,
-        script: str,
-        params: P,
-        ctx: TaskContext,
-        *,
-        error: str,
-        prefer: Sequence[str] = (),
-        stream: bool = False,
-        short: bool = False,
-        isolated: bool = True,
+        self, script: str, params: P, ctx: TaskContext, **options: Unpack[_ChangeOptions]
     ) -> S | None:
-        """Run ``script`` and inspect in one round trip; return the value for ``Applied.state``.
+        """Call :func:`run_and_inspect`, and return the value for ``Applied.state``."""
+        result = await run_and_inspect(script, self.inspect_script(params, ctx), ctx, **options)
+        return None if result is None else self.parse(params, result)
 
-        If the script fails, ``error`` and ``prefer`` are passed to :func:`expect`. The output of
-        the inspection is never streamed. A script that only runs programs need not be ``isolated``
-        in a subshell.
-        """
-        marker = f"preflight-verify-{secrets.token_hex(8)}"
-        ended: set[Stream] = set()
 
-        def output(name: Stream, line: str) -> None:
-            text, at_marker, _ = line.partition(marker)
-            if name not in ended and (text or not at_marker):
-                ctx.output(name, edited(line, text))
-            if at_marker:
-                ended.add(name)
+class _ChangeOptions(TypedDict, total=False):
+    error: Required[str]
+    prefer: Sequence[str]
+    stream: bool
+    short: bool
+    isolated: bool
 
-        filtered = msgspec.structs.replace(ctx, output=output)
-        begin, end = "()" if isolated else "{}"
-        script = f"{begin}\n:\n{script}\n{end} || exit\necho {marker}; echo {marker} >&2\n"
-        script += self.inspect_script(params, ctx)
-        result = await filtered.exec(script, stream=stream, short=short, is_change=True)
-        separator = f"{marker}\n".encode()
-        _, succeeded, stdout = result.stdout.partition(separator)
-        if not succeeded and separator not in result.stderr:  # stdout may be truncated
-            expect(result, error, prefer=prefer)
-        if not succeeded or result.truncated:
-            return None
-        stderr = result.stderr.partition(separator)[2]
-        return self.parse(params, msgspec.structs.replace(result, stdout=stdout, stderr=stderr))
+
+async def run_and_inspect(
+    script: str,
+    inspection: str,
+    ctx: TaskContext,
+    *,
+    error: str,
+    prefer: Sequence[str] = (),
+    stream: bool = False,
+    short: bool = False,
+    isolated: bool = True,
+) -> ExecResult | None:
+    """Run ``script`` and ``inspection`` in one round trip, and return the inspection's result.
+
+    If the script fails, ``error`` and ``prefer`` are passed to :func:`expect`. The output of the
+    inspection is never streamed. A script that only runs programs need not be ``isolated`` in a
+    subshell.
+    """
+    marker = f"preflight-verify-{secrets.token_hex(8)}"
+    ended: set[Stream] = set()
+
+    def output(name: Stream, line: str) -> None:
+        text, at_marker, _ = line.partition(marker)
+        if name not in ended and (text or not at_marker):
+            ctx.output(name, edited(line, text))
+        if at_marker:
+            ended.add(name)
+
+    filtered = msgspec.structs.replace(ctx, output=output)
+    begin, end = "()" if isolated else "{}"
+    script = f"{begin}\n:\n{script}\n{end} || exit\necho {marker}; echo {marker} >&2\n"
+    script += inspection
+    result = await filtered.exec(script, stream=stream, short=short, is_change=True)
+    separator = f"{marker}\n".encode()
+    _, succeeded, stdout = result.stdout.partition(separator)
+    if not succeeded and separator not in result.stderr:  # stdout may be truncated
+        expect(result, error, prefer=prefer)
+    if not succeeded or result.truncated:
+        return None
+    stderr = result.stderr.partition(separator)[2]
+    return msgspec.structs.replace(result, stdout=stdout, stderr=stderr)
 
 
 def changed(

@@ -29,7 +29,6 @@ class NewPath(NamedTuple):
     path: str
     mode: object = None
     is_folder: bool = False
-    can_set_mode: bool = True  # if not, that is left to another task
 
 
 class PathResult(NamedTuple):

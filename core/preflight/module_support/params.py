@@ -115,6 +115,13 @@ def unsupported_on_windows(name: str) -> ModuleError:
     return invalid(f"{message}, or add when: facts.os.family != 'windows'")
 
 
+def reject_permissions(params: msgspec.Struct) -> None:
+    """Reject a POSIX mode, owner or group on a Windows target."""
+    for name in ("mode", "owner", "group"):
+        if getattr(params, name, None) is not None:
+            raise unsupported_on_windows(name)
+
+
 def refuse_windows_params(params: msgspec.Struct, *names: str) -> None:
     """Reject the named params, which only Windows supports, unless they have their defaults."""
     for field in msgspec.structs.fields(params):

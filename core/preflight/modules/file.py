@@ -90,7 +90,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.interfaces.transfers import LARGE_BYTES, Savings
 from preflight.module_support.base import Applied, Diff, PosixModule, StateModule, changed
 from preflight.module_support.builtin import Builtin, NewPath
-from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
 from preflight.module_support.effects import (
     claims_on,
     content_claims,
@@ -117,7 +117,6 @@ from preflight.module_support.params import (
 )
 from preflight.module_support.paths.inspection import (
     PathState,
-    digest_script,
     expect_file,
     expect_writable,
     lint_wildcard,
@@ -127,10 +126,11 @@ from preflight.module_support.paths.inspection import (
 )
 from preflight.module_support.paths.permissions import Permissions, executable_mode
 from preflight.module_support.trial import Machine, Trial, ensure_trial
+from preflight.modules.file_writes.write import FileWrite
 from preflight.parsing.modes import known_mode, leaves_reading_open, parse_mode
 from preflight.parsing.text_file import decode, encode_as, encoding_message, read_limited
 from preflight.project.playbook.model import OtherModule, TaskSpec
-from preflight.redaction import has_secret, is_private_mode, readable_secret_warning, redact_content
+from preflight.redaction import is_private_mode, redact_content
 from preflight.sources.lfs import pull_advice, read_pointer
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
@@ -143,7 +143,6 @@ from preflight.transfers.content import (
     content_of,
     display_content,
     display_digest,
-    put_content,
     shared_content_at,
 )
 from preflight.transfers.digests import known_digest, remember_digest
@@ -153,7 +152,6 @@ from preflight.transfers.staging import (
     disk_bytes,
     estimate_file,
     expect_space,
-    with_sent,
 )
 from preflight.transfers.target_files import (
     diff_leftover,
@@ -161,12 +159,12 @@ from preflight.transfers.target_files import (
     remote_content,
     remove_leftover,
 )
-from preflight.transfers.validator import check_validator, expect_valid
+from preflight.transfers.validator import check_validator
 from preflight.warnings import NamedWarning, Warn
 
 # DesiredFile is what the task wants, and PathState is what the target has. FileModule compares the
-# two by their SHA-256, for all platforms. PosixFile and windows/file.py inspect and change the
-# file. transfers/content.py sends the content, in one exchange or as a resumable upload.
+# two by their SHA-256, for all platforms. PosixFile and windows/file.py inspect and remove the
+# file, and file_writes/write.py guards and performs the write.
 #
 # A *leftover* is the staging folder of an interrupted upload. A file is *held back* if Git ignores
 # its source and a colleague has applied a newer version; see folders/single_files.py.
@@ -253,6 +251,19 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
         replaced = differs and not self.params.create_only
         permissions = self.permissions.resolved(state, new_mode, replaced=replaced)
         return msgspec.structs.replace(self, permissions=permissions)
+
+    def write(self, state: PathState) -> FileWrite:
+        """Return what has to be written on this target."""
+        file = self.resolved(state)
+        differs = file.content is not None and file.content.sha256 != state.sha256
+        is_written = state.kind == "missing" or (differs and not self.params.create_only)
+        return FileWrite(
+            path=self.path,
+            found=state,
+            content=file.content_to_write(state) if is_written else None,
+            permissions=file.permissions,
+            validate=self.params.validate,
+        )
 
     def known_digest(self, ctx: TaskContext) -> tuple[str, str] | None:
         """Return the last known signature and digest on the target, or ``None`` if it is small."""
@@ -401,27 +412,21 @@ class FileModule(StateModule[DesiredFile, PathState]):
             file = msgspec.structs.replace(file, content=None)
             state = msgspec.structs.replace(state, unreadable=False)
         expect_file(path, state, if_folder=_folder_advice(file.params))
-        differs = not missing and file.content is not None and file.content.sha256 != state.sha256
-        changes = file.permissions.diff(path, state, replaced=differs)
-        implied = file.permissions.implied_mode(path, state)
-        if not (missing or differs):
-            return Diff(changes=changes + diff_leftover(path, state), implied=implied)
+        write = file.write(state)
+        if write.content is None:
+            diff = write.diff()
+            return msgspec.structs.replace(diff, changes=diff.changes + diff_leftover(path, state))
         # A Git LFS pointer never replaces real content.
-        if lacking and differs and state.content != b"" and not read_pointer(state.content):
+        if lacking and not missing and state.content != b"" and not read_pointer(state.content):
             raise SourceError(lacking, str(file.params.src))
-        if not state.link:
-            expect_writable(path, state)
-        after = display_content(file.content or EMPTY)
+        change = content_change(path, _display_existing(state), display_content(write.content))
         # A file that has appeared since the check may have to keep its content.
         reusable = file.content is not None and not file.params.create_only
-        is_plain = reusable and not (file.params.validate or file.content_to_write(state).is_staged)
+        is_plain = reusable and not (file.params.validate or write.content.is_staged)
         only_creates = is_plain and not has_leftover(state)
-        size = file.content.size if file.content and not file.content.remote_path else 0
-        return Diff(
-            changes=[content_change(path, _display_existing(state), after), *changes],
-            implied=implied + file.permissions.implied_owner(path, state),
-            steps={"write": True},
-            message=f"{path} would be {'created' if missing else 'changed'}",
+        size = 0 if write.content.remote_path else write.content.size
+        return msgspec.structs.replace(
+            write.diff(change),
             reusable=reusable,
             footprint=state.footprint_of_creation if only_creates else CHANGES_ANYTHING,
             to_send_bytes=size,
@@ -443,9 +448,14 @@ class FileModule(StateModule[DesiredFile, PathState]):
             return [Warn.LFS_POINTER.saying(lacking)]
         if not diff.steps:
             return []
-        general = file.resolved(state).permissions.write_warnings(file.path, state, ctx)
-        full_disk = self._check_space(file, state, ctx)
-        return [*general, *full_disk]
+        write = file.write(state)
+        warnings = write.warnings(ctx) + self._check_space(file, state, ctx)
+        if file.params.only_access:
+            return warnings
+        exposed = write.secret_warnings((file.content or EMPTY).data or b"", ctx)
+        if not exposed and file.is_confidential and write.is_left_readable and not is_windows(ctx):
+            exposed = unless_prepared(_private_source_warning(file), file.path, ctx)
+        return warnings + exposed
 
     def _check_space(
         self, file: DesiredFile, state: PathState, ctx: TaskContext
@@ -476,8 +486,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         self, file: DesiredFile, state: PathState, changes: list[Change], ctx: TaskContext
     ) -> list[Change]:
         """Hide the content if the file holds a secret, or it is, was or will be private."""
-        mode = file.resolved(state).permissions.mode
-        private = state.private or is_private_mode(mode) or file.has_private_source
+        private = file.write(state).is_private or file.has_private_source
         return [
             redact_content(change, ctx, private=private, show_diff=file.params.show_diff)
             if change.path == file.path and file.content is not None
@@ -506,7 +515,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             guard=guard,
             known=known,
             staging_folders=True,
-            private_folder=file.is_confidential or _writes_secret(file, ctx),
+            private_folder=file.is_confidential or bool(ctx.used_secrets),
             free_space=file.checks_space(ctx),
         )
 
@@ -548,91 +557,36 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         warnings = list(super().warnings(file, state, diff, ctx))
         if file.cannot_run(state, ctx) and not state.becomes_executable:
             warnings.append(_not_executable_warning(file.path))
-        if not diff.steps or state.private or state.in_private_folder:
-            return warnings
-        if _writes_secret(file, ctx):
-            warning = readable_secret_warning(file.path, windows=False)
-            warnings += unless_prepared(warning, file.path, ctx)
-        elif file.is_confidential:
-            warnings += unless_prepared(_private_source_warning(file), file.path, ctx)
         return warnings
 
     async def change(
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Remove the file, or write it atomically and set its permissions."""
-        file = file.resolved(state)
-        is_new_program = state.kind == "missing" and (file.content or EMPTY).executable
-        if is_new_program and file.permissions.mode is None:
-            executable = msgspec.structs.replace(file.permissions, mode=0o755)
+        if not file.resumes(diff):
+            await remove_leftover(state, ctx)
+        if file.params.ensure == "absent":
+            script = f"rm -f -- {quote_path(file.path)}"
+            after = await self.run_change(script, file, ctx, error=f"cannot remove {file.path}")
+            return Applied(state=after, message=f"removed {file.path}")
+        write, inspection = file.write(state), self.inspect_script(file, ctx)
+        is_new_program = state.kind == "missing" and (write.content or EMPTY).executable
+        if is_new_program and write.permissions.mode is None:
+            executable = msgspec.structs.replace(write.permissions, mode=0o755)
             try:
-                return await self._change(file, state, diff, executable, ctx)
+                program = msgspec.structs.replace(write, permissions=executable)
+                return await program.commit(ctx, inspection)
             except PreflightError as exc:
                 if not _REFUSED_CHMOD.search(exc.message):  # the task did not ask for that mode
                     raise
-        applied = await self._change(file, state, diff, file.permissions, ctx)
+        applied = await write.commit(ctx, inspection)
+        if applied.state and _lacks_hash(file, applied.state):
+            applied = Applied[PathState](message=applied.message)
         if state.becomes_executable:
             path, mode = quote_path(file.path), executable_mode(state.mode)
             if (await ctx.exec(f"chmod {mode:04o} {path}", short=True)).exit_code:
                 ctx.warn(_not_executable_warning(file.path))
         return applied
-
-    async def _change(
-        self,
-        file: DesiredFile,
-        state: PathState,
-        diff: Diff,
-        permissions: Permissions,
-        ctx: TaskContext,
-    ) -> Applied[PathState]:
-        """Make the change with these ``permissions``, in as few round trips as possible.
-
-        Where it can, the upload also runs the script that verifies the result. If the returned
-        state is ``None``, the base class inspects the file again.
-        """
-        path, content = file.path, file.content_to_write(state)
-        if not file.resumes(diff):
-            await remove_leftover(state, ctx)
-        if file.params.ensure == "absent":
-            script = f"rm -f -- {quote_path(path)}"
-            after = await self.run_change(script, file, ctx, error=f"cannot remove {path}")
-            return Applied(state=after, message=f"removed {path}")
-        message = f"{'created' if state.kind == 'missing' else 'changed'} {path}"
-        # This script gives a new file in an account's home folder to that account.
-        hand_over = permissions.hand_over_script(state)
-        if diff.steps.get("write"):
-            if state.missing_parents:
-                await permissions.create_parents(path, ctx)
-            await expect_valid(file.params.validate, state.real_path, content, ctx, permissions)
-            mode = await permissions.prepare_write(state, ctx)
-
-            # Only the content matters, so its digest is enough to verify the change.
-            if not (permissions or hand_over or has_leftover(state)):
-                verify = digest_script(path)
-                result, sent = await put_content(path, content, None, ctx, then=verify, old=state)
-                message = with_sent(message, sent)
-                after = None
-                if isinstance(result, ExecResult) and result.text.startswith(content.sha256):
-                    after = msgspec.structs.replace(state, kind="file", sha256=content.sha256)
-                return Applied(state=after, message=message)
-            # The task sets no owner or group, so the upload can also set the mode and inspect.
-            if permissions.owner is None and permissions.group is None:
-                finish = hand_over
-                if mode is None and permissions.mode not in (None, state.mode):
-                    finish += f"chmod {permissions.mode:04o} {quote_path(path)}\n"
-                verify = finish + self.inspect_script(file, ctx)
-                result, sent = await put_content(path, content, mode, ctx, then=verify, old=state)
-                # This kind of upload could not run the script.
-                if finish and result is None:
-                    result = await ctx.exec(verify, short=True)
-                after = self.parse(file, result) if isinstance(result, ExecResult) else None
-                return _applied(file, after, with_sent(message, sent))
-            # Otherwise the permissions are set by the separate script below.
-            _, sent = await put_content(path, content, mode, ctx, old=state)
-            message = with_sent(message, sent)
-        script, error = permissions.apply_script(path), f"cannot set the permissions of {path}"
-        after = await self.run_change(hand_over + script, file, ctx, error=error, short=True)
-        return _applied(file, after, message)
 
 
 def bind_file(args: Args) -> FileParams:
@@ -696,13 +650,6 @@ def _private_source_warning(file: DesiredFile) -> NamedWarning:
     return Warn.PRIVATE_SOURCE.saying(f"{problem}: {fix}")
 
 
-def _writes_secret(file: DesiredFile, ctx: TaskContext) -> bool:
-    """Return whether a secret is written without a mode. Validation judges built-in actions."""
-    if not (ctx.used_secrets and file.content) or ctx.builtin_inputs is not None:
-        return False
-    return leaves_reading_open(file.params.mode) and has_secret(file.content.data or b"", ctx)
-
-
 async def _compare_versions(file: DesiredFile, state: PathState, ctx: TaskContext) -> PathState:
     """Hold back an older version of a Git-ignored source, or count one in place as applied."""
     if file.content is None or state.kind not in ("file", "missing") or state.unreadable:
@@ -745,10 +692,6 @@ def _not_executable_warning(path: str) -> NamedWarning:
 def _lacks_hash(file: DesiredFile, state: PathState) -> bool:
     readable = state.kind == "file" and not state.unreadable
     return readable and file.content is not None and not state.sha256
-
-
-def _applied(file: DesiredFile, after: PathState | None, message: str) -> Applied[PathState]:
-    return Applied(state=None if after and _lacks_hash(file, after) else after, message=message)
 
 
 def _display_existing(state: PathState) -> Side:

@@ -28,7 +28,6 @@ _WORLD_READABLE = (
     "set mode: '0600', or another explicit mode"
 )
 _IN_ACTION = "the action writes a secret to a file that every account can read: leave it out"
-_OTHER_TASK_HINT = ", in an earlier file task with create_only: true"
 _WINDOWS_HINT = "; Windows rejects mode, so use a separate task with when: facts.os.family"
 
 
@@ -44,7 +43,7 @@ def world_readable_warnings(
         return []
     hint = _WINDOWS_HINT if any(plan.host.transport == "winrm" for plan in plans) else ""
     with_mode = {
-        str(task.params.get("dest"))
+        str(task.params.get("dest") or task.params.get("path"))
         for task in playbook.tasks
         if not leaves_reading_open(task.params.get("mode") or None)
     }
@@ -62,7 +61,7 @@ def world_readable_warnings(
         scanner = UsageScanner(plan, entries, reads, joiner)
         for task, new in list(remaining):
             if task.key not in plan.skipped_by_tag and scanner.writes_secret(task):
-                message = _WORLD_READABLE + ("" if new.can_set_mode else _OTHER_TASK_HINT) + hint
+                message = _WORLD_READABLE + hint
                 action = task.builtin_action
                 if action:
                     if not _changes_with_secrets(task, plan, reads):
@@ -112,4 +111,4 @@ def _has_default_mode(new: NewPath, with_mode: Collection[str]) -> bool:
     """Return whether it may be a world-readable file, given the paths that get a mode."""
     if new.is_folder or _WINDOWS_PATH.match(new.path):
         return False
-    return leaves_reading_open(new.mode) if new.can_set_mode else new.path not in with_mode
+    return leaves_reading_open(new.mode) and new.path not in with_mode

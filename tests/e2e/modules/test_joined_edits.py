@@ -9,7 +9,8 @@ import pytest
 
 from preflight.errors import TargetError
 from preflight.events import ItemFinished
-from preflight.modules import file_line
+from preflight.modules.file_writes import write
+from preflight.modules.file_writes.editor import FileEditor
 from tests.support import builtin_run
 from tests.support.builtin_run import run_tasks
 from tests.support.modules import CountedTarget
@@ -73,7 +74,7 @@ async def test_joined_edits_end_as_single_edits_do(tmp_path, monkeypatch, seed):
         return target.put_count, (results, [p.exists() and p.read_bytes() for p in (main, other)])
 
     joined_writes, joined = await outcome()
-    monkeypatch.delattr(file_line._FileLineByRuntime, "open_draft")
+    monkeypatch.delattr(FileEditor, "open_draft")
     single_writes, single = await outcome()
     assert joined == single
     is_refused = {status for status, *_ in single[0]} == {"skipped"}  # by a warning of the check
@@ -113,12 +114,12 @@ async def test_validator_sees_each_item(conf):
 
 def wrap_writes(monkeypatch, wrapper):
     """Call ``wrapper`` with the new content and a function that writes it."""
-    put_content = file_line.put_content
+    put_content = write.put_content
 
-    async def put(path, content, mode, ctx, then):
+    async def put(path, content, mode, ctx, then, old):
         return await wrapper(content.data, lambda: put_content(path, content, mode, ctx))
 
-    monkeypatch.setattr(file_line, "put_content", put)
+    monkeypatch.setattr(write, "put_content", put)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="the SSH server needs another account")
@@ -172,7 +173,7 @@ async def test_only_the_edit_that_another_program_undoes_fails(conf, monkeypatch
 
 
 async def test_no_item_is_reported_as_changed_if_the_write_is_cancelled(conf, monkeypatch):
-    async def cancel(path, content, mode, ctx, then):
+    async def cancel(path, content, mode, ctx, then, old):
         controls[0].cancel("here/0", "operator")
         await asyncio.Event().wait()
 
@@ -180,7 +181,7 @@ async def test_no_item_is_reported_as_changed_if_the_write_is_cancelled(conf, mo
     monkeypatch.setattr(
         builtin_run, "RunControl", lambda bus: controls.append(make_control(bus)) or controls[0]
     )
-    monkeypatch.setattr(file_line, "put_content", cancel)
+    monkeypatch.setattr(write, "put_content", cancel)
     items = await run_items(CountedTarget(), conf.parent, loop(conf, ["a", "b", "c"]))
     assert [item.status for item in items] == ["cancelled"] * 3
     assert conf.read_text() == "first\n"

@@ -5,7 +5,7 @@ import gc
 import pytest
 
 from preflight.events import ItemFinished
-from preflight.modules.file_line import TextFile
+from preflight.modules.file_writes.editor import EditedFile
 from preflight.run.task.check_batching import MAX_BATCH
 from tests.support.builtin_run import run_tasks
 from tests.support.modules import CountedTarget
@@ -46,7 +46,9 @@ async def test_unchanged_loop_downloads_a_large_file_once(hosts):
 
 
 async def test_loop_does_not_download_what_it_has_written(hosts, monkeypatch):
-    monkeypatch.setattr("preflight.modules.file_line._MAX_DRAFT_BYTES", 1)  # a write for each item
+    monkeypatch.setattr(
+        "preflight.modules.file_writes.editor._MAX_SEARCHED_BYTES", 1
+    )  # a write for each item
     target = Downloads()
     (result,) = await run_tasks(target, hosts.parent, loop(hosts, ["a", "b", "c"]))
     assert (result.status, target.count, target.put_count) == ("changed", 1, 3)
@@ -74,7 +76,7 @@ async def test_check_keeps_no_version_of_the_file_for_each_item(tmp_path):
     def count_files(event):
         if isinstance(event, ItemFinished) and event.index == len(lines) - 1:
             gc.collect()
-            kept.append(sum(type(each) is TextFile for each in gc.get_objects()))
+            kept.append(sum(type(each) is EditedFile for each in gc.get_objects()))
 
     task = loop(tmp_path / "new", lines)
     await run_tasks(Downloads(), tmp_path, task, dry_run=True, sink=count_files)

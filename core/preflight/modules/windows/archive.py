@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import Args, TaskContext
-from preflight.module_support.params import bind
+from preflight.module_support.params import bind, reject_permissions
 from preflight.modules.archive import ArchiveModule, ArchiveParams, ArchiveState
-from preflight.modules.windows.file import reject_permissions
 from preflight.modules.windows.support.scripted import script
 from preflight.transfers.deletion import expect_drive
 from preflight.transfers.folders import batches

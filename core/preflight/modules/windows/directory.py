@@ -9,10 +9,9 @@ from preflight.interfaces.effects import Touch
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
 from preflight.module_support.base import Diff, changed
-from preflight.module_support.params import invalid, is_windows_path
+from preflight.module_support.params import invalid, is_windows_path, reject_permissions
 from preflight.module_support.windows.access import access_steps, diff_access, grants
 from preflight.modules.directory import DirectoryParams, bind_directory
-from preflight.modules.windows.file import reject_permissions
 from preflight.modules.windows.support.scripted import ScriptedModule
 
 

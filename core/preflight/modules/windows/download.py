@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from preflight.interfaces.module import Args
-from preflight.module_support.params import bind
+from preflight.module_support.params import bind, reject_permissions
 from preflight.modules.download import DownloadModule, DownloadParams
-from preflight.modules.windows.file import reject_permissions
 
 
 class WindowsDownload(DownloadModule):

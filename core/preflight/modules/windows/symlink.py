@@ -8,9 +8,8 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
 from preflight.interfaces.resources import path_resource
 from preflight.module_support.base import Diff
-from preflight.module_support.params import bind
+from preflight.module_support.params import bind, reject_permissions
 from preflight.modules.symlink import SymlinkParams, diff_link
-from preflight.modules.windows.file import reject_permissions
 from preflight.modules.windows.support.scripted import ScriptedModule
 
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.module_support.params import bind
+from preflight.module_support.params import bind, reject_permissions
 from preflight.module_support.windows.processes import run_program
 from preflight.modules.sync import SyncModule, SyncParams
-from preflight.modules.windows.file import reject_permissions
 from preflight.transfers.deletion import expect_drive
 
 
