@@ -14,6 +14,11 @@ A resource contains those that it is a prefix of, like a directory and a file in
 COMMAND = "command"
 """The kind of resource for a command's guard. It orders loop items, but is never locked."""
 
+SSHD_SERVICES = frozenset(
+    ("service", f"{name}.{kind}") for name in ("ssh", "sshd") for kind in ("service", "socket")
+)
+"""The resources of the systemd units that run the SSH server."""
+
 
 def normal_path(path: str, *, windows: bool = False) -> str:
     """Return one spelling of a path. An absolute Windows path is recognised as such."""
@@ -25,6 +30,11 @@ def normal_path(path: str, *, windows: bool = False) -> str:
 def path_resource(path: str, *, windows: bool = False) -> Resource:
     """Return the resource for a file or directory."""
     return ("path", *filter(None, normal_path(path, windows=windows).split("/")))
+
+
+def path_of(resource: Resource) -> str:
+    """Return the absolute POSIX path of a file's resource, or "" for any other resource."""
+    return "/" + "/".join(resource[1:]) if resource[:1] == path_resource("/") else ""
 
 
 def name_resource(name: str) -> Resource:

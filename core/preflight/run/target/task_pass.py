@@ -23,7 +23,7 @@ from preflight.run.state.model import PartialApply, UnfinishedWork
 from preflight.run.target.outcomes import Outcomes
 from preflight.run.target.prefetch import CheckPrefetcher
 from preflight.run.task.results import absent_results, with_earlier_changes
-from preflight.run.task.sshd.judge import SshdJudge
+from preflight.run.task.sshd_judge import SshdJudge
 from preflight.run.task.task_run import TaskRun
 from preflight.run.task.task_setup import resolve_task
 from preflight.templating.results import Result

@@ -41,7 +41,7 @@ from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler, Turn
 from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources
 from preflight.run.task.lost_changes import warn_of_lost_change
-from preflight.run.task.sshd.judge import TaskJudge
+from preflight.run.task.sshd_judge import TaskJudge
 from preflight.run.task.waits import TaskWaits
 
 if TYPE_CHECKING:

@@ -46,10 +46,9 @@ from preflight.run.task.check_batching import PreparedCheck, TaskChecks
 from preflight.run.task.dry_run import classify_failure
 from preflight.run.task.failed_facts import root_scope
 from preflight.run.task.journal import TaskJournal
-from preflight.run.task.lost_commands import require_ended
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import TaskResults
-from preflight.run.task.sshd.judge import SshdJudge, TaskJudge
+from preflight.run.task.sshd_judge import SshdJudge, TaskJudge
 from preflight.run.task.task_report import TaskReport
 from preflight.run.task.task_setup import TaskSetup, resolve_task
 from preflight.run.task.timeout import TaskTimeout
@@ -177,6 +176,8 @@ class TaskRun:
         module = setup.module()
         ctx = setup.task_context(cancel_scope)
         if self.report.lost_commands and not context.dry_run:
+            from preflight.run.task.lost_commands import require_ended  # few runs need it
+
             await require_ended(self.report.lost_commands, ctx)
             self.report.lost_commands.clear()
 

@@ -53,7 +53,7 @@ from preflight.run.task.locks import machine_id
 from preflight.run.task.neighbours import TaskNeighbours, planned_effects
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
-from preflight.run.task.sshd.judge import TaskJudge
+from preflight.run.task.sshd_judge import TaskJudge
 from preflight.run.task.task_report import TaskReport
 from preflight.run.task.timeout import TaskTimeout
 

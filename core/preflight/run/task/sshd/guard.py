@@ -15,7 +15,7 @@ therefore also refuses a handler for sshd as long as sshd rejects its configurat
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 from contextlib import AsyncExitStack
 from typing import NamedTuple
 
@@ -29,7 +29,6 @@ from preflight.warnings import NamedWarning, Warn
 _NAME = Warn.SSHD_CONFIG_REJECTED
 _SETTLE_S = 30.0  # the longest that a cancel has to wait for a silent target
 _QUOTED_LINES = 3
-_CONTAINING_FOLDERS = ("/", "/etc", "/etc/ssh")
 
 
 class Copies(NamedTuple):
@@ -39,14 +38,6 @@ class Copies(NamedTuple):
     folder: str
     verdict: str
     ctx: TaskContext
-
-
-def affected_main_files(paths: Iterable[str]) -> set[str]:
-    """Return the main files of the configurations that a change of ``paths`` may alter."""
-    return {
-        scripts.USUAL_MAIN_FILE if path in _CONTAINING_FOLDERS else scripts.main_file_of(path)
-        for path in paths
-    } - {""}
 
 
 class SshdGuard:
@@ -92,16 +83,16 @@ class GuardedApply:
         self._protected: set[str] = set()
         self._turn = asyncio.Lock()  # a plugin may send several writes at once
 
-    async def protect(self, main_files: Collection[str]) -> None:
-        """Copy the configurations that the task is about to change, unless that is done."""
-        ctx = self._ctx
+    async def protect(self, paths: Iterable[str]) -> None:
+        """Copy the configurations to which ``paths`` belong, unless that is done."""
+        ctx, main_files = self._ctx, set(map(scripts.main_file_of, paths)) - {""}
         if not (main_files and _is_guarded(ctx)):
             return
         async with self._turn:
             if not self._protected:
                 lock = lock_resources(ctx.run.machine, [("sshd",)], ctx.report_progress)
                 await self._stack.enter_async_context(lock)
-            for main in sorted(set(main_files) - self._protected):
+            for main in sorted(main_files - self._protected):
                 await self._save(main)
                 self._protected.add(main)
 
@@ -109,7 +100,7 @@ class GuardedApply:
         result = await self._ctx.exec(scripts.save_script(main), short=True)
         if result.exit_code:
             raise ModuleError(f"cannot copy {main} before the change: {result.error_text.strip()}")
-        verdict, _, folder = result.stdout.decode(errors="replace").partition("\n")
+        verdict, _, folder = result.stdout.decode(errors="backslashreplace").partition("\n")
         if folder:
             copies = Copies(main, folder, verdict, self._ctx)
             self._stack.push_async_callback(self._check_despite_cancel, copies)
@@ -174,5 +165,5 @@ def _rejection(copies: Copies, result: str, complaint: bytes, fix: str) -> Named
 
 
 def _quoted(output: bytes) -> str:
-    lines = output.decode(errors="replace").strip().splitlines()
+    lines = output.decode(errors="backslashreplace").strip().splitlines()
     return '"' + "; ".join(lines[-_QUOTED_LINES:]) + '"'

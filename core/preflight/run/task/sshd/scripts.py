@@ -126,8 +126,6 @@ compare() { # a number, the line's file, the line, and its keyword
 
 def main_file_of(path: str) -> str:
     """Return the file with which sshd starts, if ``path`` is that file or one of its drop-ins."""
-    if "sshd_config" not in path:
-        return ""
     path = posixpath.normpath(path)
     for each in (posixpath.dirname(path), path):
         if posixpath.basename(each) == "sshd_config.d":

@@ -33,7 +33,7 @@ class SshdSettings:
 
     def record(self, check: CheckResult, ctx: TaskContext) -> None:
         """Note the lines of a check. A later value for a keyword replaces an earlier one."""
-        if not check.sshd_lines or ctx.target.info.runtime_kind != "posix-shell":
+        if ctx.target.info.runtime_kind != "posix-shell":
             return
         if _NAME in ctx.ignored_warnings or ctx.run.warning_gate.policy.is_ignored(_NAME):
             return
@@ -56,7 +56,7 @@ class SshdSettings:
             script = scripts.compare_script(main, lines)
             result = await ctx.target.exec(script, become=ctx.become, short=True)
             answers: dict[tuple[str, str], list[str]] = {}
-            for answer in result.stdout.decode(errors="replace").splitlines():
+            for answer in result.stdout.decode(errors="backslashreplace").splitlines():
                 index, _, rest = answer.partition(" ")
                 kind, _, detail = rest.partition(" ")
                 answers.setdefault((index, kind), []).append(detail)

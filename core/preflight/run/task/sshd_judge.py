@@ -1,22 +1,30 @@
-"""Decide when sshd is asked: around a task's apply, before its handler, and after the last task."""
+"""Decide when sshd is asked: around a task's apply, before its handler, and after the last task.
+
+Few runs concern sshd, so the package ``sshd``, which does the asking, is imported only on demand.
+"""
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Iterable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from functools import cached_property
 from itertools import takewhile
+from typing import TYPE_CHECKING
 
 from preflight.control import Stopped
 from preflight.errors import PreflightError
 from preflight.events import Diagnostic
 from preflight.events.warning_gate import warning_event
 from preflight.interfaces.module import ItemResult, TaskContext
+from preflight.interfaces.resources import SSHD_SERVICES, path_of
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
-from preflight.run.task.sshd.guard import GuardedApply, SshdGuard, affected_main_files
-from preflight.run.task.sshd.settings import SshdSettings
 
-_SERVICES = ("ssh", "sshd")
+if TYPE_CHECKING:
+    from preflight.run.task.sshd.guard import GuardedApply, SshdGuard
+    from preflight.run.task.sshd.settings import SshdSettings
+
+_CONTAINING_FOLDERS = ("/", "/etc", "/etc/ssh")
 _CANNOT_TELL = "whether sshd uses the playbook's settings is known only after the apply"
 
 
@@ -24,9 +32,22 @@ class SshdJudge:
     """The guard and the settings of one pass over a target's ``tasks``."""
 
     def __init__(self, tasks: Sequence[TaskSpec] = ()) -> None:
-        self.guard = SshdGuard()
-        self.settings = SshdSettings()
         self._tasks = tasks
+        self._is_used = False
+
+    @cached_property
+    def guard(self) -> SshdGuard:
+        from preflight.run.task.sshd.guard import SshdGuard
+
+        self._is_used = True
+        return SshdGuard()
+
+    @cached_property
+    def settings(self) -> SshdSettings:
+        from preflight.run.task.sshd.settings import SshdSettings
+
+        self._is_used = True
+        return SshdSettings()
 
     def is_final_handler(self, spec: TaskSpec) -> bool:
         """Return whether all tasks except handlers have ended when ``spec`` runs."""
@@ -37,12 +58,14 @@ class SshdJudge:
 
     async def end_guard(self, context: TargetContext) -> None:
         """Settle what still waits for a host key. This also runs after a cancel."""
+        if not self._is_used:
+            return
         for warning in await self.guard.settle_waiting():
             context.emit(warning_event(warning, context.target.name))
 
     async def report_settings(self, context: TargetContext, *, has_pending_changes: bool) -> None:
         """Report the lines that sshd ignores after the last task. An error fails the target."""
-        if not self.settings.has_lines:
+        if not (self._is_used and self.settings.has_lines):
             return
         name = context.target.name
         with suppress(Stopped, PreflightError):  # nothing is refused if sshd cannot be asked
@@ -61,23 +84,20 @@ class TaskJudge:
     def __init__(self, judge: SshdJudge, spec: TaskSpec) -> None:
         self._judge = judge
         self._spec = spec
-        self._main_files: set[str] = set()
+        self._paths: set[str] = set()
         self._changes_service = False
+        self._scope: tuple[TaskContext, AsyncExitStack] | None = None  # set during the apply
         self._apply: GuardedApply | None = None
 
     def record_lines(self, result: ItemResult, ctx: TaskContext) -> None:
-        if result.check is not None:
+        if result.check is not None and result.check.sshd_lines:
             self._judge.settings.record(result.check, ctx)
 
     def item_queued(self, check: ItemResult) -> None:
         """Note what an item is about to change. Its resources have the links resolved."""
-        paths = [change.subject for change in check.changes]
-        for kind, *names in filter(None, check.resources):
-            if kind == "path":
-                paths.append("/" + "/".join(names))
-            elif kind == "service" and names:
-                self._changes_service |= names[0].partition(".")[0] in _SERVICES
-        self._main_files |= affected_main_files(paths)
+        paths = [*(change.subject for change in check.changes), *map(path_of, check.resources)]
+        self._paths |= _paths_of_sshd(paths)
+        self._changes_service |= not SSHD_SERVICES.isdisjoint(check.resources)
 
     async def before_apply(self, ctx: TaskContext) -> None:
         """Warn if this is a handler that would restart sshd with a broken or ignored setting."""
@@ -93,14 +113,27 @@ class TaskJudge:
     async def applying(self, ctx: TaskContext) -> AsyncGenerator[None]:
         """Guard the applies of all items. A rejection becomes a warning of the task."""
         async with AsyncExitStack() as stack:
-            self._apply = GuardedApply(self._judge.guard, ctx, stack)
+            self._scope = ctx, stack
             try:
-                await self._apply.protect(self._main_files)
+                await self._protect(self._paths)
                 yield
             finally:
-                self._apply = None
+                self._scope = None
 
     async def before_write(self, path: str) -> None:
         """Guard a path that a plugin names only during its apply."""
-        if self._apply is not None:
-            await self._apply.protect(affected_main_files([path]))
+        await self._protect(_paths_of_sshd([path]))
+
+    async def _protect(self, paths: set[str]) -> None:
+        if not paths or self._scope is None:
+            return
+        from preflight.run.task.sshd.guard import GuardedApply
+
+        self._apply = self._apply or GuardedApply(self._judge.guard, *self._scope)
+        await self._apply.protect(paths)
+
+
+def _paths_of_sshd(paths: Iterable[str]) -> set[str]:
+    """Return the paths that may be sshd's. A folder above its usual file stands for that file."""
+    files = ("/etc/ssh/sshd_config" if path in _CONTAINING_FOLDERS else path for path in paths)
+    return {path for path in files if "sshd_config" in path}
