@@ -29,6 +29,7 @@ links in `exclude`.
 - New files and folders get their mode from the archive, except that only their owner may write to
   them, and the setuid and setgid bits are dropped. An existing file [keeps its
   mode](sync.md#permissions-of-synced-files), even if a new archive has a different mode for it.
+  A new copy of a [private key](../warnings.md#private_source) gets the mode 0600.
 - Hard links become copies. Owners and modification times are not copied.
 - A zip file from macOS may contain a folder `__MACOSX`, and a tar file from macOS may contain files
   whose names start with `._`. To leave these files out, set `exclude: [__MACOSX, "._*"]`.
@@ -508,7 +509,7 @@ def _item(member: Member, source: str) -> Item:
         entry.pointer = Identity(member.size, member.sha256)
     # Drop setuid, setgid and the write permission of others, and let the owner read the entry.
     mode = member.mode & 0o755 | (0o700 if member.kind == "directory" else 0o400)
-    return Item(entry, source, mode if member.mode else None)
+    return Item(entry, source, mode if member.mode else None, member.is_key)
 
 
 def _refuse_dangerous(

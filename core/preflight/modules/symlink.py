@@ -6,8 +6,9 @@
 ```
 
 On POSIX, the task redirects an existing link atomically, so the link is never missing. Unlike in
-Ansible, the link is created even if its destination does not exist. The diff then says that the
-destination cannot be found.
+Ansible, a new link is created even if its destination does not exist. The diff then says that the
+destination cannot be found. But the task [refuses](../warnings.md#broken_link) to put such a link
+in the place of a working link or a file.
 
 ## Symbolic links and junctions on Windows
 
@@ -28,7 +29,7 @@ import msgspec
 
 from preflight.errors import ModuleError
 from preflight.events import Change
-from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.effects import Effects, Touch, on_path, overlaps
 from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
@@ -58,13 +59,18 @@ from preflight.module_support.script_output import assign, padded
 from preflight.module_support.trial import Machine, Trial
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.transfers.links import PUT_LINKS
-from preflight.warnings import NamedWarning
+from preflight.warnings import NamedWarning, Warn
 
 _NOT_FOUND = ", which cannot be found"
 
 # Reading a link's owner and group takes four processes, so that is done only ``with_owner``.
 _INSPECT = r"""
-if [ -e "$to" ]; then echo found; else echo; fi
+seen=$to
+until [ -e "$seen" ] || [ "$seen" = "${seen%/*}" ]; do seen=${seen%/*}; done
+if [ -e "$to" ]; then echo found
+elif [ ! -e "$link" ] || { [ -d "$seen" ] && [ ! -x "$seen" ]; }; then echo
+else echo breaks
+fi
 if [ -L "$link" ]; then
   echo link
   if [ -n "$with_owner" ]; then
@@ -126,6 +132,7 @@ class LinkState(msgspec.Struct, frozen=True):
     link: PathState
     to: str
     has_destination: bool  # the task's destination, which may differ from ``to``
+    would_break: bool  # the path leads somewhere now, and the destination is certainly missing
 
 
 def diff_link(params: SymlinkParams, kind: str, to: str) -> list[Change]:
@@ -176,7 +183,7 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
         link = msgspec.structs.replace(
             folder, kind=kind, uid=uid, gid=gid, owner=owner, group=group
         )
-        return LinkState(link, to, has_destination=bool(found))
+        return LinkState(link, to, has_destination=found == "found", would_break=found == "breaks")
 
     def diff(self, params: SymlinkParams, state: LinkState) -> Diff:
         changes = diff_link(params, state.link.kind, state.to)
@@ -185,6 +192,19 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
             expect_creatable(params.path, state.link)
             expect_writable(params.path, state.link)
         return Diff(changes=changes, removes=[params.path] if state.link.kind == "file" else [])
+
+    def warnings(
+        self, params: SymlinkParams, state: LinkState, diff: Diff, ctx: TaskContext
+    ) -> Sequence[NamedWarning]:
+        if params.ensure == "absent" or not (diff.changes and state.would_break):
+            return ()
+        real = posixpath.join(posixpath.dirname(state.link.real_path), params.to or "")
+        needed = on_path("tests", params.destination) + on_path("tests", real)
+        if any(overlaps(change, each) for change in ctx.unapplied for each in needed):
+            return ()  # an earlier task of this dry run may create it
+        problem = f"{params.path} works now, but would lead to the missing {params.destination}"
+        text = f"{problem}: correct 'to', or create the destination in an earlier task"
+        return [Warn.BROKEN_LINK.saying(text, is_advisory=_may_come_later(needed, ctx))]
 
     def check_result(
         self, params: SymlinkParams, state: LinkState, diff: Diff, ctx: TaskContext
@@ -228,6 +248,19 @@ put_links "${{link%/*}}" {quote(params.to or "")} "${{link##*/}}\""""
         # The check could not see past a missing parent, nor what an earlier item has created.
         found = msgspec.structs.replace(state, has_destination=after.has_destination)
         return Applied(state=after, found=found, message=message)
+
+
+def _may_come_later(needed: Sequence[Touch], ctx: TaskContext) -> bool:
+    """Return whether another item of this task, or a later task, may create a destination."""
+    planned = ctx.run.planned_effects()  # lacks a task that reads a result, and then all count
+    keys = [each.task and each.task.spec.key for each in planned]
+    is_runtime_file = needed[0].path.startswith(("/run/", "/var/run/"))  # as a service makes them
+    return any(
+        effects.reach == "installation"
+        or (effects.reach == "action" and (effects.claims is None or is_runtime_file))
+        or any(overlaps(each, path) for each in effects.changes if each.path for path in needed)
+        for effects in planned[keys.index(ctx.task) if ctx.task in keys else 0 :]
+    )
 
 
 def _sibling(params: SymlinkParams) -> str:

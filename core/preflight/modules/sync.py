@@ -25,6 +25,9 @@ its mode in these three cases:
 - The task has a `mode`.
 - Another task of the playbook changes that file, and might therefore set its mode.
 - The source's disk shows every file as executable, as a FAT-formatted USB drive does.
+
+Without `mode`, a new copy of a [private key](../warnings.md#private_source) from `src` gets the
+mode 0600, and the result lists that file. If another account must read the key, set `owner`.
 """
 
 from __future__ import annotations
@@ -72,6 +75,7 @@ from preflight.modules.folders.ignored_files import IgnoredFiles
 from preflight.modules.folders.lfs import lacking_error
 from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
 from preflight.modules.folders.source_in_git import SourceInGit
+from preflight.modules.folders.undoing import keep_left_out
 from preflight.modules.folders.update import Updated, update_folder
 from preflight.parsing.modes import parse_mode
 from preflight.parsing.nested import as_list
@@ -235,11 +239,13 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
         goal = goal._replace(is_source_closed=source.is_closed)
         goal = goal._replace(links=_links_to_files(goal, source, dest, ctx))
-        ignored = None
+        git, ignored = SourceInGit(source, ctx.transfers.memory), None
+        if params.src and (params.delete or params.build):
+            goal = goal._replace(kept=await keep_left_out(git, goal, dest, ctx))
         if params.src and (not params.build or folder_rules(params.dest).guards_build):
             ignored = IgnoredFiles(goal, source, dest, ctx)
             await ignored.recall(ctx)
-            kept = await ignored.find_kept(ctx)
+            kept = goal.kept | await ignored.find_kept(ctx)
             goal = goal._replace(kept=kept, set_aside=ignored.set_aside)
             if params.delete and _has_only_placeholder(source):
                 goal = goal._replace(has_excluded_placeholder=True)
@@ -248,7 +254,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         # A rollout's first check counts as an apply, since it is all that an unchanged target gets.
         is_apply = ctx.run.is_first_check or not ctx.dry_run
         if params.src:
-            identify = partial(SourceInGit(source, ctx.transfers.memory).checkout, create=is_apply)
+            identify = partial(git.checkout, create=is_apply)
             goal = goal._replace(checkout=await run_in_thread(identify))
         if params.src and params.exclude and STAGING_NAME in dest.entries:
             postponed = await run_in_thread(partial(find_postponed, source, dest))

@@ -93,6 +93,20 @@ def find_deleted(folder: str) -> set[str]:
         return set()
 
 
+def find_left_out(folder: str) -> frozenset[str]:
+    """Return what a sparse checkout leaves out of a folder, and its empty submodules. Blocks."""
+    try:
+        entries = [line.split("\t", 1) for line in _git(folder, "ls-files", "-z", "-t", "--stage")]
+    except NoAnswerError:
+        return frozenset()
+    skipped = (name for about, name in entries if about.startswith("S "))
+    submodules = (name for about, name in entries if " 160000 " in about)
+    return frozenset(
+        [name for name in skipped if not os.path.lexists(Path(folder, name))]
+        + [name for name in submodules if not any(Path(folder, name).glob("*"))]
+    )
+
+
 def _any_spelling(name: str) -> str:
     """On Windows and macOS, Git may spell a name differently from the disk."""
     return unicodedata.normalize("NFC", name).lower()

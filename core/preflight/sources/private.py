@@ -1,7 +1,8 @@
 """Tell a source that is meant to be private from one that only a umask has made so.
 
-Git stores no such permissions, so the mode of a tracked file says nothing. Neither does that of a
-fetched action's file, or of a file that was unpacked from a bundle.
+Git stores no such permissions, so the mode of a tracked file says nothing, unless it is a dotfile
+that is more private than the files around it. Neither does the mode of a fetched action's file, or
+of a file that was unpacked from a bundle.
 """
 
 from __future__ import annotations
@@ -72,7 +73,31 @@ def _is_private(path: Path, run: object) -> bool:
     if path.is_relative_to((Path.home() / ".preflight" / "actions").resolve()):
         return False
     top = work_tree_of(path.parent)
-    return top is None or path.relative_to(top).as_posix() not in _tracked(top, run)
+    if top is None or (name := path.relative_to(top).as_posix()) not in _tracked(top, run):
+        return True
+    return is_dotfile(name) and not _is_public(path) and _has_public_file(path.parent, top, run)
+
+
+def is_dotfile(name: str) -> bool:
+    """Dotfiles such as ``.env`` or ``.aws/config`` often hold secrets."""
+    return any(part.startswith(".") and part != ".well-known" for part in name.split("/"))
+
+
+def _is_public(path: Path) -> bool:
+    try:
+        return bool(path.stat().st_mode & stat.S_IROTH)
+    except OSError:
+        return False
+
+
+@lru_cache(maxsize=256)
+def _has_public_file(folder: Path, top: Path, run: object) -> bool:
+    """Return whether others can read a tracked file in this folder, or directly in one above it."""
+    tracked = _tracked(top, run)
+    files = (path for path in folder.glob("*") if path.relative_to(top).as_posix() in tracked)
+    if any(_is_public(path) for path in files if not path.is_symlink()):
+        return True
+    return folder != top and _has_public_file(folder.parent, top, run)
 
 
 @lru_cache(maxsize=16)

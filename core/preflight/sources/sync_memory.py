@@ -26,6 +26,7 @@ from preflight.sources.git_ignored import (
     find_deleted,
     find_ignored,
     find_ignored_in,
+    find_left_out,
 )
 from preflight.system import packed
 from preflight.system.atomic import atomic_write
@@ -50,6 +51,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
     checkout: str
     ignored: frozenset[str] | None  # None if Git ignores the folder as a whole
     applied_to: frozenset[str] = frozenset()  # see :meth:`SyncMemory.origin_to_bundle`
+    left_out: frozenset[str] = frozenset()  # see :func:`find_left_out`
 
     def is_untouched_for(self, target: str, dest: str) -> bool:
         """Return whether the source was staged just as the checkout last applied it to a folder."""
@@ -88,6 +90,7 @@ class SyncMemory:
         self._answers: dict[tuple[str, frozenset[str]], Ignored | None] = {}
         self._ignored_in: dict[str, IgnoredIn] = {}  # by folder
         self._deleted: dict[str, set[str]] = {}  # by source
+        self._left_out: dict[str, frozenset[str]] = {}  # by source
         self._in_git: dict[tuple[str, frozenset[str]], GitVersions] = {}
         self._asking = threading.Lock()
 
@@ -105,6 +108,15 @@ class SyncMemory:
             if source not in self._deleted:
                 self._deleted[source] = find_deleted(source) if self.is_in_git(source) else set()
             return self._deleted[source]
+
+    def left_out(self, source: str) -> frozenset[str]:
+        """Return the result of :func:`find_left_out`, as it was at staging for a bundle."""
+        if not self.is_in_git(source):
+            return origin.left_out if (origin := bundled_origin(source)) else frozenset()
+        with self._asking:
+            if source not in self._left_out:
+                self._left_out[source] = find_left_out(source)
+            return self._left_out[source]
 
     async def ignores_file(self, path: str) -> bool:
         """Return whether Git ignores a file. A whole fleet shares the answer for its folder."""
@@ -231,10 +243,16 @@ class SyncMemory:
             applied_to = frozenset(name for name in last if last[name] in current)
         if ignored is None and not (even_if_whole or applied_to):
             return b""
-        if not (checkout := self.checkout_id(create=ignored is None or bool(ignored.names))):
+        left_out = self.left_out(str(source))
+        needs_id = ignored is None or bool(ignored.names or left_out)
+        if not (checkout := self.checkout_id(create=needs_id)):
             return b""
-        ignored_names = ignored.names if ignored else None
-        origin = Origin(checkout=checkout, ignored=ignored_names, applied_to=applied_to)
+        origin = Origin(
+            checkout=checkout,
+            ignored=ignored.names if ignored else None,
+            applied_to=applied_to,
+            left_out=left_out,
+        )
         return msgspec.json.encode(origin, order="deterministic")
 
     @cached_property

@@ -60,9 +60,11 @@ class Commit(msgspec.Struct, kw_only=True):
     moves: dict[str, str] = {}
     renames: dict[str, str] = {}
     whole_folders: dict[str, str] = {}
+    links: dict[str, str] = {}  # where each leads
+    link_owner: str = ""  # an argument of chown
     access: dict[str, Access] = {}
     removals: list[str] = []
-    keep_staging: bool = False  # for further steps, or a later update
+    keep_staging: bool = False  # for a later update
 
 
 class Folders(Protocol):

@@ -18,6 +18,7 @@ class Item(NamedTuple):
     entry: Entry
     source: str
     new_mode: int | None = None
+    is_key: bool = False  # known only for an archive's files
 
 
 Items = dict[str, Item]
@@ -42,7 +43,7 @@ class Goal(NamedTuple):
     backup: bool = False
     copied_pointers: frozenset[str] = frozenset()  # of Git LFS, which are copied as they are
     links: Mapping[str, str] = {}  # the source's files that arrive as links, and where they lead
-    kept: frozenset[str] = frozenset()  # Git-ignored files that this checkout may not change
+    kept: frozenset[str] = frozenset()  # the files that this checkout may not change
     set_aside: frozenset[str] = frozenset()  # those that it may remove only to ``FOLDER.saved``
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
     is_source_closed: bool = False  # other accounts cannot enter the source's top folder

@@ -2,19 +2,14 @@
 
 from __future__ import annotations
 
-import posixpath
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from shlex import quote
 
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.params import quote_path
-from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
 from preflight.transfers.folders import batches
-from preflight.transfers.posix import PROLOGUE
 from preflight.transfers.tree import Tree
-
-_LINKS_AT_ONCE = 100  # that share a temporary folder and one mv
 
 # A link that replaces nothing and needs no owner appears atomically, with one process. The others
 # are made in a temporary folder, and their paths there replace the function's arguments.
@@ -75,20 +70,3 @@ async def fill_links(tree: Tree, names: Iterable[str], ctx: TaskContext) -> None
         expect(result, f"cannot read the links in {tree.root}")
         for name, link in zip(batch, result.text.split("\0"), strict=False):
             tree.entries[name].link = link
-
-
-async def create_links(
-    root: str, links: Mapping[str, str], permissions: Permissions, ctx: TaskContext
-) -> None:
-    """Create or replace links, given by their names in ``root``."""
-    owner = f"owner={permissions.owner or ''} group={permissions.group or ''}"
-    by_folder: dict[str, list[str]] = {}
-    for name, link in links.items():
-        folder, base = posixpath.split(posixpath.join(root, name))
-        by_folder.setdefault(folder, []).append(f"{quote(link)} {quote(base)}")
-    lines = [PROLOGUE, PUT_LINKS, owner]
-    for folder, pairs in by_folder.items():
-        for start in range(0, len(pairs), _LINKS_AT_ONCE):
-            arguments = " ".join(pairs[start : start + _LINKS_AT_ONCE])
-            lines.append(f"enter {quote(folder)}; put_links . {arguments}")
-    expect(await ctx.exec("\n".join(lines)), f"cannot create the links in {root}")

@@ -46,7 +46,8 @@ def managed_by_others(goal: Goal, items: Items, dest: Tree, ctx: TaskContext) ->
     }
     # In a folder that both tasks copy to, the other's files cannot be told from outdated ones.
     filled = {change.resource for change in changes if change.verb == "edits"} - own
-    filled |= {change.resource for change in changes if change.verb == "replaces"}
+    mirrors = (change.path.rstrip("/\\") for change in changes if change.verb == "replaces")
+    filled |= {path_resource(path + end) for path in mirrors for end in ("", ".saved")}
     return {
         name
         for name in extra
@@ -91,7 +92,7 @@ def set_by_others(
     that the other one does not override.
     """
     names: dict[Resource, str] = {}  # of the files that this task would overwrite
-    for name, (entry, _, _) in items.items():
+    for name, (entry, *_) in items.items():
         old = dest.entries.get(name)
         if old and old.kind == entry.kind == "file" and old.sha256 != entry.sha256:
             names[_resource(goal, name)] = name

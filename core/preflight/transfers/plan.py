@@ -36,6 +36,7 @@ from preflight.module_support.paths.permissions import Permissions, executable_m
 from preflight.redaction import hidden, is_private_mode
 from preflight.scripting.posix import mount_refusal, owner_warning
 from preflight.sources.finder import described_by
+from preflight.system.listing import first_few
 from preflight.text import format_bytes
 from preflight.transfers.content import ABSENT, Side, content_change
 from preflight.transfers.delta.bases import SMALL_BYTES, OldFiles
@@ -59,15 +60,15 @@ _MAX_CHANGES = 200
 class SyncPlan:
     """The ``files`` to stage and the ``steps`` that then make ``dest`` match the source.
 
-    ``links`` are created after the steps. ``path`` is the destination as the task names it.
-    ``permissions`` has numeric IDs. ``checkout`` is the ID of the source's, if it has one.
+    ``path`` is the destination as the task names it. ``permissions`` has numeric IDs. ``checkout``
+    is the ID of the source's, if it has one.
     """
 
     def __init__(self, path: str, dest: Tree, permissions: Permissions, checkout: str) -> None:
         self.files: dict[Part, str] = {}
         self.staged_names = StagedNames(checkout, dest)
-        self.steps = Commit()
-        self.links: dict[str, str] = {}
+        self.steps = Commit(link_owner=_owner(permissions.owner, permissions.group))
+        self.links = self.steps.links
         self.saved_to = ""  # the folder in which the steps' saves end up
         self.stamps: dict[str, str] = {}  # see CheckResult
         self.matching_files: list[str] = []  # those that already have the source's content
@@ -78,6 +79,7 @@ class SyncPlan:
         self._digests: dict[str, str] = {}  # the names of the changes that show one, by path
         self._private: set[str] = set()
         self._private_now: set[str] = set()  # by the target's permissions, not the planned ones
+        self._keys: list[str] = []
         self._desired: set[str] = set()
         self._contents: set[str] = set()  # the digests of the files
         self._conflicts: set[str] = set()
@@ -154,6 +156,12 @@ class SyncPlan:
         self._changes += changed(self._display(name), f"{old:04o}", f"{mode:04o}", attribute="mode")
         access = self.steps.access.get(name, Access())
         self.steps.access[name] = access._replace(mode=mode, is_mode_optional=True)
+
+    def protect_key(self, name: str) -> None:
+        """Let only its owner read a new file. Call after :meth:`add`."""
+        self._keys.append(name)
+        mode = self._permissions.mode_for(0o600)
+        self.steps.access[name] = self.steps.access[name]._replace(mode=mode)
 
     def _staged_name(self, name: str, sha256: str) -> str:
         """Name a file after its content alone, so that its upload resumes after a rename.
@@ -372,7 +380,8 @@ class SyncPlan:
     @property
     def public_copies(self) -> list[str]:
         """The files to write that every account can then read. Call :meth:`mark_private` first."""
-        return [name for name in self.steps.moves if name not in self._private]
+        private = self._private.union(self._keys)
+        return [name for name in self.steps.moves if name not in private]
 
     def changes(self, *, redacted: bool = False) -> list[Change]:
         """Return the diff, removals first. A long one ends with a digest of the omitted changes."""
@@ -448,9 +457,13 @@ class SyncPlan:
         return shown_owner(self._path, "owner of new files", self._dest.heir, self._dest.heir_name)
 
     def implied_mode(self) -> list[Change]:
-        """Return the task's mode, if a file gets it together with new content."""
+        """Return the task's mode, if a file gets it with new content, and that of each new key."""
+        keys = [
+            Change.of(self._display(name), "mode", after=f"{self.steps.access[name].mode:04o}")
+            for name in self._keys
+        ]
         if not self._permissions.has_mode:
-            return []
+            return keys
         pairs = {
             (old.mode, new)
             for name in self.steps.moves.keys() & self.steps.access.keys()
@@ -462,7 +475,7 @@ class SyncPlan:
         before = ", ".join(sorted({f"{old:04o}" for old, _ in pairs}))
         after = ", ".join(sorted({f"{new:04o}" for _, new in pairs}))
         change = Change.of(self._path, "mode of replaced files", before=before, after=after)
-        return [change] if pairs else []
+        return [*keys, change] if pairs else keys
 
     def owner_warnings(self, after: Tree) -> list[NamedWarning]:
         """Warn about the replaced files that have lost their owner, given the folder afterwards."""
@@ -495,6 +508,8 @@ class SyncPlan:
             ),
         }
         phrases = [f"{count} {text}" for text, count in counts.items() if count]
+        if self._keys:
+            phrases.append(f"private keys that only their owner can read: {first_few(self._keys)}")
         return ", ".join(phrases) or "no files copied"
 
     def _new_access(

@@ -8,7 +8,7 @@ Each operation is one ``sh`` script. A transfer uses them in this order:
    does for sources on the target, and ``read_back`` verifies it; see ``staging.py``.
 3. ``commit`` runs the commands of ``posix_commit.py``, up to the first that fails: it removes
    what is in the way, creates folders, gives the staged files their permissions, renames them into
-   place, corrects the permissions of other files, and deletes. ``commit_file`` renames one file.
+   place, sets links, corrects other permissions, and deletes. ``commit_file`` renames one file.
 
 Another account may be able to write to the destination, and so to replace a folder by a link at any
 time. A script that writes therefore calls ``enter`` for a folder, which verifies where it has

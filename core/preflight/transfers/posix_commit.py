@@ -26,10 +26,12 @@ from preflight.module_support.params import quote_path
 from preflight.module_support.script_output import fields
 from preflight.scripting.posix import ACL, TRY_CHMOD, compact, mode_for_other_group
 from preflight.transfers.folders import MANY_FOLDERS, Access, Commit, batches
+from preflight.transfers.links import PUT_LINKS
 from preflight.transfers.tree import STAGING_NAME, TEMPORARY_NAME, Tree, folders_above, parent_of
 
 _MAX_ARGUMENTS = 500
 _MAX_ARGUMENT_CHARS = 100_000
+_LINKS_AT_ONCE = 100  # that share a temporary folder and one mv
 
 STEPS = rf"""{ACL}{TRY_CHMOD}
 temporary=./{TEMPORARY_NAME}
@@ -208,9 +210,9 @@ def commit_commands(dest: Tree, steps: Commit, survey: Survey) -> Iterator[str]:
     for name in (*steps.obstacles, *steps.removals):
         if _is_folder(name, dest) and not dest.entries[name].mode & stat.S_IWUSR:
             yield from cursor.run("unlock", name)
-    yield from _removal_commands(steps.obstacles, "remove", dest, survey, cursor)
+    yield from _removal_commands(_in_the_way(dest, steps), "remove", dest, survey, cursor)
     yield from _mkdir_commands([n for n in steps.directories if n not in carried], steps, cursor)
-    # 4. Give what is staged its permissions, and only then move it into place.
+    # 4. Give what is staged its permissions, and only then move it into place. Links follow.
     if survey.is_plain:
         yield from cursor.enter(STAGING_NAME)
         files = {quote(steps.moves[name]): steps.access[name] for name in staged_files}
@@ -237,6 +239,7 @@ def commit_commands(dest: Tree, steps: Commit, survey: Survey) -> Iterator[str]:
         else:
             move = "move" if dest.device_of(parent_of(name)) == dest.device else "move_across"
             yield from cursor.run(f"{move} {paths}", name)
+    yield from _link_commands(steps, cursor)
     # 5. Set the permissions of the folders, and of the files that keep their content.
     for access, names in _in_place_together(steps, carried):
         yield from cursor.beside(names[0])
@@ -248,6 +251,30 @@ def commit_commands(dest: Tree, steps: Commit, survey: Survey) -> Iterator[str]:
     yield from _removal_commands(steps.removals, "remove_unless_filled", dest, survey, cursor)
     if not steps.keep_staging:
         yield from cursor.run("rm -rf", STAGING_NAME)
+
+
+def _in_the_way(dest: Tree, steps: Commit) -> list[str]:
+    """Return the obstacles that no rename can replace. The other names are never missing."""
+    # mv moves a file into the folder that a link leads to, even one that has just replaced a file.
+    gains_folder = not set(steps.obstacles).isdisjoint(steps.directories)
+
+    def is_renamed_over(name: str) -> bool:
+        old = dest.entries[name]
+        if old.kind == "link" and name in steps.moves and not gains_folder:
+            original = dest.follow(name, old.link)
+            return bool(original) and dest.entries[original].kind == "file"
+        return old.kind == "file" and name in steps.links
+
+    return [name for name in steps.obstacles if not is_renamed_over(name)]
+
+
+def _link_commands(steps: Commit, cursor: _Cursor) -> Iterator[str]:
+    if steps.links:
+        yield f"{PUT_LINKS}owner={steps.link_owner} group="
+    for folder, names in _by_folder(steps.links).items():
+        yield from cursor.enter(folder)
+        pairs = (f"{quote(steps.links[name])} {quote(posixpath.basename(name))}" for name in names)
+        yield from (f"put_links . {' '.join(batch)}" for batch in batches(pairs, _LINKS_AT_ONCE))
 
 
 def _carried_entries(steps: Commit, whole: Mapping[str, str]) -> dict[str, str]:

@@ -28,7 +28,7 @@ def not_executable(items: Items, goal: Goal, dest: Tree, ctx: TaskContext) -> li
         return []
     names = [
         name
-        for name, (entry, _, _) in items.items()
+        for name, (entry, *_) in items.items()
         if entry.mode & stat.S_IXUSR
         and (old := dest.entries.get(name))
         and old.kind == entry.kind == "file"

@@ -695,6 +695,15 @@ class Warn(WarningName):
     **Fix:** Give the variable a value, or skip the task with `when: room`.
     """
 
+    BROKEN_LINK = Declared("broken_link", Default.GUARD, Topic.FILES)
+    """A `symlink` task would replace a working link, or a file, with a link whose destination does
+    not exist. You get only a warning if a later task, such as a command, may create the
+    destination.
+
+    **Fix:** Correct `to`, which is relative to the link's folder, or create the destination in an
+    earlier task.
+    """
+
     CHECKOUT_OWNED_BY_ROOT = Declared("checkout_owned_by_root", Default.WARN, Topic.FILES)
     """`preflight/linux-git-sync` ran as root and cloned into a user's home directory, such as
     `/home/kiosk/app`, so that user cannot write to the clone.
@@ -779,7 +788,8 @@ class Warn(WarningName):
     """A `sync` with `delete: true` has kept [Git-ignored
     files](transfers.md#protect-git-ignored-videos-when-several-people-apply) on the machine,
     because this checkout has not applied those files. That is normal for a clone without the
-    videos, so preflight prints an informational line instead of a warning.
+    videos, so preflight prints an informational line instead of a warning. The same line lists the
+    files of the commit that a sparse checkout has left out.
 
     **Fix:** None is needed, unless you want to delete the files, as the linked section describes.
     """
@@ -892,12 +902,14 @@ class Warn(WarningName):
     it copies. For `sync`, a file is also private if other accounts cannot enter `src`, or the
     subfolder that holds the file. But with a umask such as 027, `sync` accepts the group-readable
     modes that the umask gives, except for dotfiles and hidden folders other than `.well-known`.
-    Files that Git tracks, copies into a private folder, and the files in a kiosk's `media_folder`
-    are not refused.
+    Copies into a private folder, and the files in a kiosk's `media_folder`, are not refused. Nor is
+    a file that Git tracks, unless it is a dotfile such as `.env` that other accounts cannot read,
+    although they can read a tracked file next to it or in a folder above it.
 
     A small file that begins with the header of a private key is private whatever its mode, and even
-    if Git tracks it. `sync` does not look for keys in an app's build, in `node_modules` or in
-    `site-packages`.
+    if Git tracks it. Without `mode`, a new copy gets 0600, so a key is refused only if it would
+    replace a file that every account can read. `sync` and `archive` do not look for keys in an
+    app's build, in `node_modules` or in `site-packages`.
 
     `archive` has no `mode`, and judges by the modes in the archive. An existing copy keeps its
     mode, so run `chmod o-r` on a placeholder before a secret replaces it. `sync` and `archive` also

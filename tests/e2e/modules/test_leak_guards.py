@@ -146,6 +146,29 @@ def test_bundle_judges_a_private_folder_as_the_checkout_does(
     assert (out / "copy").exists() != is_private
 
 
+@pytest.mark.parametrize("module", ["file", "sync"])
+@pytest.mark.parametrize(
+    ("name", "other", "other_mode", "is_private"),
+    [
+        (".env", "conf/page", 0o644, True),
+        (".aws/config", "README", 0o644, True),
+        (".env", "conf/page", 0o600, False),
+        ("notes", "conf/page", 0o644, False),
+    ],
+)
+def test_tracked_dotfile_is_private_among_public_files(
+    tmp_path, out, module, name, other, other_mode, is_private
+):
+    (tmp_path / "conf").mkdir()
+    write(tmp_path / "conf" / name, "PASSWORD=1", 0o600)
+    write(tmp_path / other, "text", other_mode)
+    track(tmp_path, "conf", other)
+    tasks = [{module: {"src": "conf" if module == "sync" else f"conf/{name}", "dest": f"{out}/a"}}]
+    start = apply_bundle if name == ".aws/config" else run
+    assert is_refused(start(tmp_path, tasks), "private_source") == is_private
+    assert (out / "a").exists() != is_private
+
+
 def make_key(path):
     path.parent.mkdir(exist_ok=True)
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", path], check=True)
@@ -169,15 +192,17 @@ def apply_bundle(folder, tasks):
 
 @pytest.mark.parametrize("start", [run, apply_bundle])
 @pytest.mark.parametrize("module", ["file", "sync"])
-def test_committed_key_is_not_made_public(tmp_path, out, module, start):
+def test_committed_key_does_not_replace_a_public_file(tmp_path, out, module, start):
     make_key(tmp_path / "conf/wifi.key")
     (tmp_path / "conf/wifi.key").chmod(0o644)
     track(tmp_path, "conf")
+    public = out / ("copy" if module == "file" else "copy/wifi.key")
+    write(public, "placeholder", 0o644)
     done = start(tmp_path, copy(module, out))
     assert is_refused(done, "private_source")
     assert 'mode: "0600"' in done.out
     assert not re.search("PRIVATE KEY|0644|rX", done.out + done.err)
-    assert not [*out.iterdir()]
+    assert public.read_text() == "placeholder"
 
 
 @pytest.mark.parametrize("start", [run, apply_bundle])

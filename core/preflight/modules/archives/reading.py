@@ -33,6 +33,7 @@ from preflight.events.masking.excerpts import excerpt
 from preflight.modules.archives.zip_streams import open_member
 from preflight.sources.digest_cache import load_digests, save_digests
 from preflight.sources.lfs import read_pointer
+from preflight.sources.private_keys import is_private_key
 from preflight.system import packed
 from preflight.system.threads import stop_if_cancelled
 from preflight.text import format_bytes
@@ -44,7 +45,7 @@ _MAX_UNPACKED_BYTES = 10**12
 _MAX_HEADER_BYTES = 1024 * 1024
 _MAX_PATH_CHARS = 4096
 _BLOCK_BYTES = 1024 * 1024
-_CACHE = "archive index 4"  # a new number discards the indexes that earlier releases stored
+_CACHE = "archive index 5"  # a new number discards the indexes that earlier releases stored
 _TAR_LABEL, _TAR_INCREMENTAL_FOLDER = b"V", b"D"
 _ZSTD_MAGIC = b"\x28\xb5\x2f\xfd"
 _ZIP_UNIX = 3
@@ -74,6 +75,7 @@ class Member(NamedTuple):
     position: int = 0
     is_guessed: bool = False
     is_pointer: bool = False  # of Git LFS
+    is_key: bool = False  # a private one
 
 
 Index = dict[str, Member]
@@ -213,8 +215,9 @@ def _read_file(member: Member, stream: IO[bytes], unpack: Unpack | None) -> Memb
         while block := stream.read(_BLOCK_BYTES):
             stop_if_cancelled()
             digest.update(block)
-            if len(block) == member.size and read_pointer(block):
-                member = member._replace(is_pointer=True)
+            if len(block) == member.size:
+                is_pointer = bool(read_pointer(block))
+                member = member._replace(is_pointer=is_pointer, is_key=is_private_key(block))
             if file:
                 file.write(block)
     if unpack and temporary:

@@ -13,7 +13,7 @@ from preflight.module_support.paths.inspection import parse_path, path_script, u
 from preflight.module_support.paths.permissions import Permissions, foreign_file_warnings
 from preflight.module_support.script_output import expect
 from preflight.scripting.posix import mode_for_other_group
-from preflight.sources.private import private_among, shared_by_umask
+from preflight.sources.private import is_dotfile, private_among, shared_by_umask
 from preflight.sources.private_keys import holds_private_key
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
@@ -37,7 +37,8 @@ async def access_warnings(
     if permissions.decides_reading or is_on_show or not (copies := plan.public_copies):
         return warnings
     items = goal.select(dest)
-    keys = await _private_keys(goal, items, copies, ctx)
+    # A new key is private already, but one that replaces a public file would keep that mode.
+    keys = _unpublished(goal, await private_keys(goal, items, copies, dest, permissions), ctx)
     names = keys or await _private_sources(goal, items, copies, ctx)
     if not names or await _is_in_private_folder(f"{goal.path}/{names[0]}", ctx):
         return warnings
@@ -70,19 +71,22 @@ def _unpublished(goal: Goal, names: list[str], ctx: TaskContext) -> list[str]:
     return [name for name in names if name not in published]
 
 
-async def _private_keys(
-    goal: Goal, items: Items, copies: Sequence[str], ctx: TaskContext
+async def private_keys(
+    goal: Goal, items: Items, names: Sequence[str], dest: Tree, permissions: Permissions
 ) -> list[str]:
-    """Return the keys among the files to write. Builds and packages hold keys for their tests."""
-    if goal.build or not _is_on_controller(goal, items[copies[0]]):
+    """Return the keys whose mode is left to us. Builds and packages hold keys for their tests."""
+    if goal.build or permissions.decides_reading or dest.naming in ("fat", "windows"):
         return []
 
     def is_key(name: str) -> bool:
-        entry, source, _ = items[name]
-        is_in_package = not _PACKAGE_FOLDERS.isdisjoint(f"{goal.origin}/{name}".split("/"))
-        return not is_in_package and holds_private_key(source, entry.size, entry.sha256)
+        item = items[name]
+        if not _PACKAGE_FOLDERS.isdisjoint(f"{goal.origin}/{name}".split("/")):
+            return False
+        if not _is_on_controller(goal, item):
+            return item.is_key
+        return holds_private_key(item.source, item.entry.size, item.entry.sha256)
 
-    return _unpublished(goal, await run_in_thread(lambda: list(filter(is_key, copies))), ctx)
+    return await run_in_thread(lambda: list(filter(is_key, names)))
 
 
 async def _private_sources(
@@ -98,7 +102,7 @@ async def _private_sources(
             paths[""] = items[names[0]].source.rsplit("/", names[0].count("/") + 1)[0]
         shared = await run_in_thread(partial(shared_by_umask, paths.values()))
         closed -= {name for name, path in paths.items() if path in shared}
-        names = [name for name in names if _is_hidden(name) or not closed.isdisjoint(places[name])]
+        names = [name for name in names if is_dotfile(name) or not closed.isdisjoint(places[name])]
     names = _unpublished(goal, names, ctx)
     if goal.is_archive or not names:
         return names
@@ -114,11 +118,6 @@ def _is_closed(name: str, goal: Goal, items: Items) -> bool:
     entry = items[name].entry
     needed = stat.S_IXOTH if entry.kind == "directory" else stat.S_IROTH
     return bool(entry.mode) and not entry.mode & needed  # an archive may store no modes
-
-
-def _is_hidden(name: str) -> bool:
-    """Dotfiles such as ``.env`` often hold secrets, whatever has given them their mode."""
-    return any(part.startswith(".") and part != ".well-known" for part in name.split("/"))
 
 
 async def _owner_warnings(

@@ -23,7 +23,7 @@ Four attributes of the goal make a task leave something alone:
   deleted, but one that the target is missing is still copied from the source.
 - ``kept`` has exact *names* that preflight has chosen during the task, such as Git-ignored files
   that this checkout may not change, or rejected files. They are not written, even if missing, and
-  a mirror does not delete them unless they are in the way.
+  they are not deleted unless they are in the way.
 - ``spared`` is derived: the patterns of ``exclude`` and ``keep`` together. Here it protects entries
   from deletion.
 - ``postponed`` has names in the *staging folder*, and not in the destination. They are uploads that
@@ -388,7 +388,7 @@ async def compare(
         if name in overridden:
             plan.leave_content(name, overridden[name])
         else:
-            plan.add(name, *item)
+            plan.add(name, item.entry, item.source, item.new_mode)
     programs = [] if permissions.has_mode else not_executable(to_write, goal, dest, ctx)
     made_executable = set[str]() if verifies else await may_become_executable(programs, dest, ctx)
     for name in sorted(made_executable):
@@ -412,6 +412,11 @@ async def compare(
     moved = await find_moved(dest, plan, ctx) if cannot_copy else {}
     if moved and not goal.app:  # an app's old file may have to be saved, or change until it closes
         plan.rename_in_place(moved)
+    if new_files := plan.steps.moves.keys() - dest.entries.keys() - plan.steps.renames.keys():
+        from preflight.modules.folders.access_guards import private_keys
+
+        for name in await private_keys(goal, to_write, sorted(new_files), dest, permissions):
+            plan.protect_key(name)
 
     return Comparison(
         goal,
@@ -448,7 +453,7 @@ def _plan_removals(
     entry, and nothing protects it. These are the protections:
 
     - In both modes, the patterns of ``goal.spared`` protect what they match.
-    - A mirror leaves what other tasks manage, and ``goal.kept``, unless it is in the way.
+    - Both leave ``goal.kept``, and a mirror what other tasks manage, unless it is in the way.
     - A build leaves what no earlier build has brought, unless it is in the way or is the journal
       of a database that goes. ``compare`` has told the plan so with ``treat_as_build``.
     - Finder's litter goes only together with its folder, or with the file that it describes.
@@ -457,13 +462,13 @@ def _plan_removals(
     ``finish`` computes the removals, so **a new protection must be declared before that call**.
     Afterwards it would silently have no effect.
     """
-    is_mirror = goal.delete
-    if is_mirror:
-        plan.keep_unless_in_the_way(managed_by_others(goal, source_items, dest, ctx) | goal.kept)
+    plan.keep_unless_in_the_way(goal.kept)
+    if goal.delete:
+        plan.keep_unless_in_the_way(managed_by_others(goal, source_items, dest, ctx))
     not_in_source = dest.entries.keys() - source_items
     surplus_files = (name for name in not_in_source if dest.entries[name].kind == "file")
     plan.tolerate([name for name in surplus_files if goal.is_litter(name, dest.entries)])
-    plan.finish(goal.spared, delete=is_mirror or is_build, postponed=goal.postponed)
+    plan.finish(goal.spared, delete=goal.delete or is_build, postponed=goal.postponed)
 
 
 async def find_differing(goal: Goal, dest: Tree, ctx: TaskContext) -> dict[str, str]:
@@ -475,7 +480,7 @@ async def find_differing(goal: Goal, dest: Tree, ctx: TaskContext) -> dict[str, 
     await fill_digests(dest, _same_size(items, dest), ctx)
     return {
         name: entry.sha256
-        for name, (entry, _, _) in items.items()
+        for name, (entry, *_) in items.items()
         if entry.kind == "file"
         if name not in dest.entries or dest.entries[name].sha256 != entry.sha256
     }

@@ -4,8 +4,9 @@ Videos are often too large for Git, so each colleague's checkout may have differ
 these guards, an apply with ``delete`` would remove the videos that only a colleague has. The guards
 are frozen: close a gap in them with Git LFS or ``backup``, and not with another special case.
 
-The rule: a checkout deletes only a version of a file that it has applied itself. If it has a
-version that another checkout has replaced or removed on this target, ``undoing.py`` decides.
+The rule: a checkout deletes only a version of a file that it has applied itself. Where an exception
+deletes another checkout's file, that file is saved first. If a checkout has a version that another
+checkout has replaced or removed on this target, ``undoing.py`` decides.
 
 Two records supply the facts. Only an apply adds to them, even an apply that changes nothing:
 
@@ -38,7 +39,7 @@ from preflight.interfaces.module import TaskContext
 from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.ignored_folder import IgnoredFolder
-from preflight.modules.folders.saving import SavedFolder
+from preflight.modules.folders.saving import can_save
 from preflight.modules.folders.source_in_git import SourceInGit
 from preflight.modules.folders.undoing import (
     holds_back_files,
@@ -127,10 +128,24 @@ class IgnoredFiles:
             return frozenset()
         surplus = self._surplus(ctx) if self._goal.delete else set[str]()
         if self._whole:
-            return await self._whole.find_kept(self._goal, surplus, ctx)
-        kept = await self._kept_from_upload(ctx) | await self._kept_from_deletion(surplus, ctx)
-        self._superseded = set(map(self._fold, kept))
+            self.set_aside = frozenset(others := await self._whole.of_others(surplus, ctx))
+            kept = await self._whole.find_kept(self._goal, surplus, others, ctx)
+        else:
+            kept = await self._kept_from_upload(ctx) | await self._kept_from_deletion(surplus, ctx)
+        kept |= await self._kept_if_unsaved(self.set_aside - kept, ctx)
+        self.set_aside -= kept
+        self._superseded = set[str]() if self._whole else set(map(self._fold, kept))
         return kept
+
+    async def _kept_if_unsaved(self, names: frozenset[str], ctx: TaskContext) -> frozenset[str]:
+        """Return the files that must stay because they cannot be saved, unless the user insists."""
+        if not names or await can_save(names, self._goal, self._dest, ctx):
+            return frozenset()
+        self.set_aside = frozenset[str]()
+        if Warn.OTHERS_FILES_DELETED in ctx.run.warning_gate.policy.ignored_by_run:
+            return frozenset()
+        cause = f"{self._goal.path}.saved cannot take {pronoun(names)}: free some disk space"
+        return await keep_from_deletion(names, cause, self._goal, self._dest, ctx, stops=False)
 
     async def holds_back_build(self, found: Comparison, ctx: TaskContext) -> bool:
         """Like :meth:`find_kept` for a build, of which only the plan tells what it would remove."""
@@ -182,11 +197,12 @@ class IgnoredFiles:
             history = note.histories.get(self._key(name), if_unlisted)
             if history:
                 histories[name] = history
-        if ctx.run.warning_gate.policy.ignored_by_run >= _MIRRORING:
-            self._removable = await self._versions_on_target(histories, ctx)
-            return frozenset()
         self._removable = await self._applied_among(histories, ctx)
         kept = histories.keys() - self._removable.keys()
+        if ctx.run.warning_gate.policy.ignored_by_run >= _MIRRORING:
+            self._removable = await self._versions_on_target(histories, ctx)
+            self.set_aside = frozenset(kept)
+            return frozenset()
 
         # A file with a doubtful history stays only if Git would ignore it.
         problem = ""
@@ -202,7 +218,9 @@ class IgnoredFiles:
         kept -= self.set_aside
         if kept:
             # This checkout is missing videos, so the files without a history may be videos too.
-            kept |= await self._protect_unknown(surplus - histories.keys(), ctx)
+            unknown = surplus - histories.keys()  # the swap for an app saves all such files
+            if unknown and not self._goal.app and (ignored := await self._ask_git(unknown)):
+                self.set_aside |= ignored.names
             them = pronoun(kept)
             cause = f"another checkout has applied {them}"
             if problem:
@@ -227,18 +245,6 @@ class IgnoredFiles:
             return False
         ignored = await self._ask_git({ANY_NAME})
         return bool(ignored and ignored.names)
-
-    async def _protect_unknown(self, names: set[str], ctx: TaskContext) -> frozenset[str]:
-        """Set aside the ignored files that nobody has applied, or else return them to be kept."""
-        if self._goal.app or not names:  # the swap for an app saves all such files
-            return frozenset()
-        ignored = await self._ask_git(names)
-        if not (ignored and ignored.names):
-            return frozenset()
-        if not (await SavedFolder.of(self._goal, self._dest, ctx)).can_take(ignored.names):
-            return ignored.names
-        self.set_aside |= ignored.names
-        return frozenset()
 
     async def _moved_to_lfs(self, names: Collection[str]) -> frozenset[str]:
         """Return those that Git would now store in LFS, so that the commit decides about them."""
@@ -369,7 +375,7 @@ class IgnoredFiles:
             name
             for name in self._not_in_source()
             if is_content(name, "file") and not goal.is_litter(name, dest.entries)
-            if not spared.covers(name)
+            if not spared.covers(name) and name not in goal.kept
         }
         return names and names - managed_by_others(goal, goal.select(dest), dest, ctx)
 

@@ -6,6 +6,7 @@ decides in two cases:
 - A file would be deleted that only other checkouts have applied. A log that the player wrote, or a
   file from before the note, was applied by nobody. A source with an ``index.html`` at its top is
   the build of a site, whose withdrawn pages must go, so only video, audio and subtitles count.
+  Any other file that only other checkouts have applied is saved before it is deleted.
 - The source is untouched since its last apply, although another checkout has applied other content
   since. This needs ``delete``, because without it several checkouts may each fill a part of the
   folder.
@@ -80,12 +81,14 @@ class IgnoredFolder:
         self._note: FolderNote | None = None
         self._is_left_alone = False
 
-    async def find_kept(self, goal: Goal, surplus: set[str], ctx: TaskContext) -> frozenset[str]:
-        """Return the files to leave alone, and warn. ``delete`` would remove the ``surplus``."""
-        others, withdrawn = await self._of_others(surplus, ctx), set[str]()
+    async def find_kept(
+        self, goal: Goal, surplus: set[str], others: set[str], ctx: TaskContext
+    ) -> frozenset[str]:
+        """Return the files to leave alone, and warn. ``others`` are :meth:`of_others`' surplus."""
+        withdrawn = set[str]()
         if is_site := "index.html" in self._source.entries:
             withdrawn = {name for name in others if not _RECORDING.fullmatch(name)}
-            others -= withdrawn
+            others = others - withdrawn
         if goal.delete and self._is_untouched:
             deleted = withdrawn if is_forbidden(Warn.OTHERS_FILES_DELETED, ctx) else surplus
             differs = deleted or await self._would_write(goal, ctx)
@@ -129,7 +132,7 @@ class IgnoredFolder:
             self._is_left_alone = holds_back("sync", what, fix, ctx)
         return self._is_left_alone
 
-    async def _of_others(self, names: Collection[str], ctx: TaskContext) -> set[str]:
+    async def of_others(self, names: Collection[str], ctx: TaskContext) -> set[str]:
         """Return those of the files that only other checkouts have applied."""
         if not (names and _notes_names(ctx)):
             return set()

@@ -5,8 +5,8 @@ An update adds at most two folders there, and each kind has its own bound:
 - A *numbered* folder takes what was written on the target, such as an app's edited settings. The
   bound is for each file, so that one which an app rewrites daily cannot push out another. A file's
   first copy stays, since it may hold years of an exhibit's data.
-- With ``backup``, a *dated* folder takes all other files. It goes when it is over 30 days old. The
-  date is the controller's, because a player's clock may have been reset.
+- A *dated* folder takes the files that may be a colleague's, and with ``backup`` all others. It
+  goes after 30 days, by the controller's clock, because a player's may have been reset.
 
 Anything else stays, including the folders of release 0.5.0.
 """
@@ -35,6 +35,7 @@ _LATEST_COPIES = 3
 _COPY = re.compile(r"(\d+)_\d{4}-\d\d-\d\d(?:/(.*))?", re.DOTALL)
 _BACKUP_DAYS = 30
 _BACKUP = re.compile(r"\d{4}-\d\d-\d\dT\d{6}Z")
+_STATE_FOLDER = 'printf %s "${XDG_STATE_HOME:-$HOME/.local/state}"'
 
 
 class BackupCleanup(NamedTuple):
@@ -59,14 +60,14 @@ async def plan_savings(
 ) -> BackupCleanup:
     """Make ``plan`` save an app's ``edits`` and what the goal asks for. Raises if it cannot."""
     at_risk = set(files_at_risk(dest, plan.steps)) - set(plan.steps.renames.values())
-    written = sorted({*edits, *(goal.set_aside & at_risk)})
-    others = sorted(at_risk.difference(written)) if goal.backup else []
+    written = sorted(edits)
+    others = sorted((at_risk if goal.backup else at_risk & goal.set_aside).difference(written))
     plan.steps.saves = {}
-    if not (written or others or (goal.backup and is_short(dest, plan))):
+    if not (written or others or ((goal.backup or goal.delete) and is_short(dest, plan))):
         return BackupCleanup()
     saved = await SavedFolder.of(goal, dest, ctx)
     plan.steps.saves = dict.fromkeys(written, saved.next_numbered())
-    expired = saved.expired() if goal.backup else []
+    expired = saved.expired()
     entries = (saved.listing.entries[name] for name in expired)
     expired_bytes = disk_bytes(entry.size for entry in entries if entry.kind == "file")
     freed_bytes = expired_bytes if saved.listing.device == dest.device else 0
@@ -82,6 +83,13 @@ async def plan_savings(
         expired = []
     older = saved.older_copies(written)
     return BackupCleanup(saved.root, older, expired, saved.advice_to_empty, needs_room, freed_bytes)
+
+
+async def can_save(names: Collection[str], goal: Goal, dest: Tree, ctx: TaskContext) -> bool:
+    """Return whether the account has a place for these files, with room for a copy."""
+    listing = (await SavedFolder.of(goal, dest, ctx)).listing
+    size, free = sum(dest.entries[name].size for name in names), listing.free_bytes
+    return listing.writable and (free is None or size <= free)
 
 
 class SavedFolder(NamedTuple):
@@ -109,12 +117,12 @@ class SavedFolder(NamedTuple):
                 f"backup cannot save files next to {dest.root}: use a folder inside it"
             )
         root = f"{outer}.saved"
-        return cls(root, inner, await folders_of(ctx).scan(root), dest)
-
-    def can_take(self, names: Collection[str]) -> bool:
-        """Return whether the account can write here, and the disk has room for a copy."""
-        size, free = sum(self.dest.entries[name].size for name in names), self.listing.free_bytes
-        return self.listing.writable and (free is None or size <= free)
+        listing = await folders_of(ctx).scan(root)
+        if not (listing.writable or goal.backup or goal.app):  # as for the owner of /var/www/html
+            state = (await ctx.exec(_STATE_FOLDER, short=True)).text
+            listing = await folders_of(ctx).scan(f"{state}/preflight-tui/saved{root}")
+            root = listing.root
+        return cls(root, inner, listing, dest)
 
     def expect_place(self, needed_bytes: int, expired_bytes: int) -> None:
         """Raise unless so much can be saved here, once the expired folders have gone."""

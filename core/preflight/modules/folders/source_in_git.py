@@ -87,6 +87,11 @@ class SourceInGit:
             in_lfs.update(folder.source_names(found))
         return in_lfs
 
+    def left_out(self) -> list[str]:
+        """Return the files and submodules of the commit that the checkout does not have."""
+        left_out = self._memory.left_out
+        return [name for each in self._folders() for name in each.source_names(left_out(each.path))]
+
     def bundled_origin(self) -> Origin | None:
         """Return where a bundle's source was staged. One checkout has staged all its folders."""
         for path in self._source.roots:

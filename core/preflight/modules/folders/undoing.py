@@ -10,9 +10,12 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from preflight.interfaces.module import TaskContext
+from preflight.modules.folders.source_in_git import SourceInGit
 from preflight.system.listing import first_few
+from preflight.system.threads import run_in_thread
 from preflight.transfers.goal import Goal
 from preflight.transfers.links import fill_links
+from preflight.transfers.names import fold_name
 from preflight.transfers.tree import Tree, folders_above
 from preflight.warnings import NamedWarning, Warn
 
@@ -74,6 +77,24 @@ async def keep_from_deletion(
     await fill_links(dest, links, ctx)
     staying = kept.union(*map(folders_above, kept))
     return kept.union(n for n in links if dest.follow(n, dest.entries[n].link) in staying)
+
+
+async def keep_left_out(
+    git: SourceInGit, goal: Goal, dest: Tree, ctx: TaskContext
+) -> frozenset[str]:
+    """Report and return the folder's files that the commit has, but a partial checkout has not."""
+    surplus, spared = dest.entries.keys() - goal.select(dest).keys(), goal.spared
+    if not (surplus and (names := await run_in_thread(git.left_out))):
+        return frozenset()
+    left_out = {fold_name(name, dest) for name in names}
+    kept = [
+        name
+        for name in surplus
+        if dest.entries[name].kind != "directory" and not spared.covers(name)
+        if any(fold_name(path, dest) in left_out for path in (name, *folders_above(name)))
+    ]
+    cause = f"the commit has {pronoun(kept)}, although this checkout does not"
+    return await keep_from_deletion(kept, cause, goal, dest, ctx, stops=False)
 
 
 def not_noted_warning(folder: str) -> NamedWarning:

@@ -39,7 +39,6 @@ from preflight.modules.folders.comparison import (
 )
 from preflight.modules.folders.saving import BackupCleanup
 from preflight.system.listing import first_few
-from preflight.transfers.links import create_links
 from preflight.transfers.posix import PosixFolders
 from preflight.transfers.reconnecting import reconnecting
 from preflight.transfers.small_files import whole_folders
@@ -193,7 +192,7 @@ async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
     moves = {name: staged.place_of(plan.steps.moves[name]) for name in in_order}
     staying = for_later(staged, plan.staged_names, found.goal.postponed, moves.values())
     traces = set(filter(is_trace, staged.entries))
-    steps = replace(plan.steps, moves=moves, keep_staging=bool(plan.links or staying or traces))
+    steps = replace(plan.steps, moves=moves, keep_staging=bool(staying or traces))
     steps.whole_folders = whole_folders(steps, staged, found.dest)
     # Another checkout has an upload here. A new trace tells its run that the folder has changed.
     if plan.staged_names.of_others(staying):
@@ -202,10 +201,8 @@ async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
         else:
             staying |= traces
     await folders.commit(found.dest, steps)
-    if plan.links:
-        await create_links(found.dest.root, plan.links, found.permissions, ctx)
     rest = staged.entries.keys() - staying - set(moves.values())
-    if rest and (staying or traces):
+    if rest and steps.keep_staging:
         await folders.discard(staged.root, sorted(rest))
     if steps.keep_staging and not staying:
         await folders.discard(found.dest.root, [STAGING_NAME])

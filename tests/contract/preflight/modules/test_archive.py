@@ -98,8 +98,8 @@ async def test_creates_is_not_trusted_until_the_links_exist(bench, tmp_path, mon
     path = write_archive(tmp_path / "a.tar", {"run": b"x", "alias": link("run")})
     args = {"src": path, "dest": str(tmp_path / "out"), "creates": "run"}
     with monkeypatch.context() as patch:
-        patch.setattr("preflight.transfers.links.PUT_LINKS", "exit 1")
-        with pytest.raises(ModuleError, match="cannot create the links"):
+        patch.setattr("preflight.transfers.posix_commit.PUT_LINKS", "exit 1;")
+        with pytest.raises(ModuleError, match="cannot update"):
             await bench.apply("archive", **args)
     assert (await bench.check("archive", **args)).needs_change
     await bench.converge("archive", **args)

@@ -539,7 +539,8 @@ async def test_clone_leaves_what_it_cannot_set_aside(sync, bench, tmp_path, play
     bench.change_context(transfers=Transfers(memory=SyncMemory(job)))
     await bench.apply("sync", **task)
     assert sorted(os.listdir(player)) == ["a.mp4", "by hand.mp4", "index.html", "list"]
-    assert "delete leaves a.mp4, by hand.mp4" in str(bench.lines)
+    assert "delete leaves a.mp4 in" in str(bench.lines)
+    assert re.search(r"delete leaves by hand.mp4 in \S+ because \S+ cannot take", str(bench.lines))
 
 
 async def test_film_that_leaves_git_and_returns(sync, tmp_path):
@@ -714,6 +715,30 @@ async def test_build_of_a_site_keeps_only_the_recordings_of_others(sync, bench, 
     await sync(clone(tmp_path / "first", page, *recordings, *rest, ignore=b"films/"))
     left = await sync(clone(tmp_path / "second", page, ignore=b"films/"))
     assert left == {page, *recordings, *(() if page == "index.html" else rest)}
+
+
+async def test_colleagues_file_that_a_site_withdraws_is_saved(sync, bench, tmp_path, player):
+    forbid(bench, *GUARDS)
+    anna = clone(tmp_path / "anna", "index.html", "own.html", ignore=b"films/")
+    await sync(anna)
+    await sync(clone(tmp_path / "bob", "index.html", "own.html", "a.pdf", ignore=b"films/"))
+    old = write_tree(tmp_path / "player.saved", {"2020-01-01T000000Z/old.pdf": b""})
+    (anna / "films/own.html").unlink()
+    write_tree(player, {"player.log": b""})
+    assert await sync(anna) == {"index.html"}
+    assert saved_files(player) == {"a.pdf": b"a.pdf"}
+    assert re.fullmatch(r"\d{4}-\d\d-\d\dT\d{6}Z", *os.listdir(old))
+
+
+@pytest.mark.parametrize("ignore", [BY_NAME, b"films/"])
+def test_colleagues_video_is_saved_if_flags_delete_it(tmp_path, player, ignore):
+    anna, bob = team(tmp_path, player, ignore=ignore)
+    bob.write("films/b.mp4", "the only copy")
+    bob.apply()
+    report = anna.apply("--ignore-warning", "folder_emptied,others_files_deleted")
+    assert files(player) == {"list", "a.mp4"}
+    assert saved_files(player) == {"b.mp4": b"the only copy"}
+    assert f"moved to {player}.saved" in " ".join(report.split())
 
 
 @pytest.mark.parametrize("history", ["deleted", "never committed", "ignored since"])

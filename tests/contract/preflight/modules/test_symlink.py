@@ -4,9 +4,16 @@ import shutil
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.module_support.paths.permissions import Permissions
-from preflight.transfers.links import PUT_LINKS, create_links
+from preflight.transfers.folders import Commit
+from preflight.transfers.links import PUT_LINKS
+from preflight.transfers.posix import PosixFolders
+from preflight.transfers.tree import STAGING_NAME, Tree
 from tests.support.stub_programs import first_on_path, write_program
+
+
+async def create_links(root, links, ctx):
+    (root / STAGING_NAME).mkdir()
+    await PosixFolders(ctx).commit(Tree(root=str(root)), Commit(links=links))
 
 
 async def test_creates_redirects_and_removes_a_link(bench, tmp_path):
@@ -71,7 +78,7 @@ async def test_many_links_of_a_folder_are_replaced_with_few_processes(bench, tmp
     links = {f"-it's {number}": f"-to *{number}" for number in range(120)}
     for name in list(links)[::2]:  # the others are new
         (root / name).symlink_to("folder")
-    await create_links(str(root), links, Permissions(), bench.ctx)
+    await create_links(root, links, bench.ctx)
     assert {path.name: os.readlink(path) for path in root.iterdir() if path.is_symlink()} == links
     assert sorted(os.listdir(root)) == sorted([*links, "folder"])
     assert os.listdir(root / "folder") == []
@@ -82,7 +89,7 @@ async def test_link_that_cannot_be_replaced_fails_and_leaves_nothing_behind(benc
     root = tmp_path.resolve() / "root"
     (root / "folder/inner").mkdir(parents=True)
     (root / "link").symlink_to("old")
-    with pytest.raises(ModuleError, match="cannot create the links"):
-        await create_links(str(root), {"folder": "new", "link": "new"}, Permissions(), bench.ctx)
-    assert sorted(os.listdir(root)) == ["folder", "link"]
+    with pytest.raises(ModuleError, match="cannot update"):
+        await create_links(root, {"folder": "new", "link": "new"}, bench.ctx)
+    assert sorted(os.listdir(root)) == [STAGING_NAME, "folder", "link"]
     assert os.listdir(root / "folder") == ["inner"]

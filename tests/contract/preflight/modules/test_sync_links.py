@@ -1,6 +1,8 @@
 """Which links of a source arrive as links, and which as copies."""
 
 import os
+import re
+import shutil
 import subprocess
 
 import pytest
@@ -15,6 +17,7 @@ from preflight.transfers.tree import Tree
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree
 from tests.support.site import Site
+from tests.support.stub_programs import first_on_path, write_program
 
 FILES = {"lib/cli": b"cli", "lib/other": b"cli", "drafts/a": b"draft"}
 
@@ -50,6 +53,25 @@ def dest(tmp_path):
 @pytest.fixture
 def task(src, dest):
     return {"src": str(src), "dest": str(dest)}
+
+
+async def test_link_always_leads_to_a_video(bench, src, dest, task, tmp_path, monkeypatch):
+    """Each tool that changes the folder looks at the links before it starts and after it ends."""
+    write_tree(dest, {"1.mp4": b"1", "was a file": b"1"})
+    link(dest, {"now": "1.mp4", "was a link": "1.mp4"})
+    write_tree(src, {"2.mp4": b"2", "was a link": b"2"})
+    link(src, {"now": "2.mp4", "was a file": "2.mp4"})
+    log = tmp_path / "log"
+    look = f"cat {dest}/now '{dest}/was a file' '{dest}/was a link' >>{log} 2>&1"
+    for tool in "rm", "mv", "ln":
+        write_program(
+            tmp_path / "bin" / tool, f'{look}; {shutil.which(tool)} "$@" || exit; {look} || :'
+        )
+    first_on_path(tmp_path / "bin", monkeypatch)
+    await bench.converge("sync", **task, delete=True)
+    assert re.fullmatch("111[12]*222", log.read_text())
+    assert links_in(dest) == {"now": "2.mp4", "was a file": "2.mp4"}
+    assert not (dest / "1.mp4").exists()
 
 
 async def test_only_links_to_what_is_copied_stay_links(bench, src, dest, task):

@@ -132,16 +132,17 @@ async def test_edits_go_to_a_numbered_folder_beside_the_backup(player):
     assert player.plan.steps.saves["film"] == TODAY
 
 
-async def test_setting_aside_saves_only_what_is_at_risk_and_expires_nothing(player):
-    player.saved.writable = False  # only a backup is refused for that here
+async def test_setting_aside_saves_only_what_is_at_risk_for_30_days(player):
     cleanup = await player.update(backup=False, set_aside={"film", "log"})
-    assert list(player.plan.steps.saves) == ["film"]
-    assert (cleanup.expired, cleanup.changes) == ([], [])
+    assert player.plan.steps.saves == {"film": TODAY}
+    assert cleanup.expired == [EXPIRED, f"{EXPIRED}/film"]
 
 
-async def test_nothing_is_saved_or_removed_without_backup_even_on_a_full_disk(player):
-    player.dest.free_bytes = 0
+async def test_without_backup_only_a_task_that_deletes_makes_room_on_a_full_disk(player):
     assert await player.update(backup=False) == BackupCleanup()
+    player.dest.free_bytes = 0
+    assert await player.update(backup=False, delete=False) == BackupCleanup()
+    assert (await player.update(backup=False)).expired == [EXPIRED, f"{EXPIRED}/film"]
     assert player.plan.steps.saves == {}
 
 
@@ -205,8 +206,10 @@ def test_only_a_copy_needs_room_and_on_one_disk_the_upload_counts_too(dest, need
         ({"writable": False}, False),
     ],
 )
-def test_file_is_set_aside_only_with_room_and_permission(saved, expected):
-    assert SavedFolder("", "", disk(**saved), disk("film")).can_take(["film"]) is expected
+async def test_file_is_set_aside_only_with_room_and_permission(player, saved, expected):
+    player.saved = disk(**saved)
+    goal = GOAL._replace(backup=True)  # which has no other place to try
+    assert await saving.can_save(["film"], goal, player.dest, player.ctx) is expected
 
 
 @pytest.mark.parametrize("root", ["/", "D:\\", "\\\\server\\share\\"])
