@@ -39,7 +39,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_LONE_TEMPLATE = re.compile(r"\{\{(?:(?!\}\}).)*\}\}", re.DOTALL)
+# Unless a second placeholder follows, an inner }} closes nested maps: {{ {'a': {'b': 1}} }}.
+_LONE_TEMPLATE = re.compile(r"\{\{(?:(?:(?!\}\}).)*|(?:(?!\{\{).)*)\}\}", re.DOTALL)
 _COMMAND_LINES = ("args", "unless", "validate")
 _ANY_TEXT = (*_COMMAND_LINES, "msg", "that")  # an entry may be JSON, or begin with a list
 # ["a", "b"] or [a, b], but no pattern such as [abc]*. An action may have split the text at commas.
