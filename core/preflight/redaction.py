@@ -17,11 +17,14 @@ from msgspec.structs import replace
 from preflight.events import Change
 from preflight.events.masking import MASK, Secrets
 from preflight.events.masking.credentials import has_credential
+from preflight.events.masking.names import is_sensitive_name
 from preflight.interfaces.module import Args, TaskContext
 from preflight.parsing.nested import texts_in
 from preflight.warnings import NamedWarning, Warn
 
-_CONTENT_PARAMS = ("content", "line", "block", "replace")
+_CONTENT_PARAMS = ("content", "line", "block", "replace", "values")
+KEY_ATTRIBUTE = "key "
+"""Begins the attribute of a change that has the old and the new value of one key in a file."""
 
 
 def is_private_mode(mode: int | None) -> bool:
@@ -35,8 +38,17 @@ def redact_content(
     """Replace sensitive content with placeholders; ``show_diff`` overrides the decision."""
     if show_diff is None:
         text = f"{change.before or ''}\n{change.after or ''}"
-        show_diff = not (private or ctx.used_secrets or is_sensitive(text, ctx))
+        is_private = private or bool(ctx.used_secrets) or _is_credential_key(change)
+        show_diff = not (is_private or is_sensitive(text, ctx))
     return change if show_diff else hidden(change)
+
+
+def _is_credential_key(change: Change) -> bool:
+    """Return whether the name of a changed key, or of a map around it, suggests a credential."""
+    _, is_key, path = (change.attribute or "").partition(KEY_ATTRIBUTE)
+    names = re.split(r'[."]', path) if is_key else []
+    value = change.before or change.after
+    return any(is_sensitive_name(name) or has_credential(f"{name}={value}") for name in names)
 
 
 def without_hidden_content(args: Args, public_content: Callable[[Args], Args] | None) -> Args:

@@ -45,6 +45,7 @@ SMALL_RUNS = {
     "page_refresh": "1",
     "picture": "--delay 20",
     "plugin_tasks": ". 2",
+    "settings_files": "--megabytes 0.1",
     "small_files": "--files 20",
     "small_tasks": f"{PREFLIGHT} {PREFLIGHT} --targets 2 --rounds 1",
     "start": "1",

@@ -1,4 +1,4 @@
-"""The ``file`` and ``file_line`` modules on Windows."""
+"""The ``file``, ``file_key`` and ``file_line`` modules on Windows."""
 
 import subprocess
 from unittest import mock
@@ -94,6 +94,16 @@ async def test_file_line_keeps_utf16_and_line_endings(bench, machine):
     machine.write(path, "[größe]\r\n;volume=1\r\n".encode("utf-16"))
     await bench.converge("file_line", path=path, line="volume=7", like="volume=*")
     assert machine.path(path).read_bytes() == "[größe]\r\nvolume=7\r\n".encode("utf-16")
+
+
+async def test_file_key_edits_and_creates_settings(bench, machine):
+    ini, json = r"C:\Player.INI", r"C:\app\settings.json"
+    machine.write(ini, "[Größe]\r\nFolder=C:\\a\\\r\nVolume=1\r\n".encode("utf-16"))
+    await bench.converge("file_key", path=ini, values={"größe": {"volume": 7, "b": "ü"}})
+    expected = "[Größe]\r\nFolder=C:\\a\\\r\nVolume=7\r\nb=ü\r\n"
+    assert machine.path(ini).read_bytes() == expected.encode("utf-16")
+    await bench.converge("file_key", path=json, values={"folder": "C:\\a"})
+    assert machine.path(json).read_bytes() == b'{\n  "folder": "C:\\\\a"\n}\n'
 
 
 async def test_file_line_edits_a_large_file(bench, machine):

@@ -24,6 +24,7 @@ _FILES = (
     "directory",
     "download",
     "file",
+    "file_key",
     "file_line",
     "firewall_rule",
     "group",

@@ -396,7 +396,6 @@ BUILTIN = _MODULE.declaration._replace(
         "blockinfile": (
             "{path: /etc/hosts, block: 192.0.2.10 films, marker: '# {mark} ANSIBLE MANAGED BLOCK'}"
         ),
-        "ini_file": "{path: /etc/app.ini, after: '[screen]', regex: '^width *=', line: width=800}",
         "replace": "{path: /etc/app.conf, regex: old, replace: new}",
         "win_hosts": (
             r"{path: 'C:\Windows\System32\drivers\etc\hosts', line: 192.0.2.10 films, "

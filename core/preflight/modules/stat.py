@@ -6,7 +6,7 @@
   register: licence
 - name: Use the trial mode
   when: not licence.exists
-  file_line: {path: /etc/player.conf, line: trial=yes}
+  file_key: {path: /etc/player.ini, values: {trial: true}}
 ```
 
 The task changes nothing, so it also runs in a dry run and needs no approval in a review.

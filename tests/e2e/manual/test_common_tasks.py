@@ -145,12 +145,21 @@ def test_task_depends_on_whether_a_file_exists(
     assert site.read("srv/player/trial.conf") == trial
 
 
-def test_line_is_appended_once(site: Site) -> None:
-    write_example(site, "Append a line")
-    site.write(SETTINGS, "volume=30\n")
+def test_setting_is_changed_and_the_others_stay(site: Site) -> None:
+    write_example(site, "Change a setting")
+    file = site.write("srv/player/settings.json", '{"volume": 30, "loop": true}')
 
     site.apply()
-    assert site.read(SETTINGS) == "volume=30\nloop=yes\n"
+    assert file.read_text() == '{"volume": 70, "loop": true, "screen": {"width": 1920}}'
+    assert_nothing_to_do(site)
+
+
+def test_line_is_appended_once(site: Site) -> None:
+    write_example(site, "Append a line")
+    playlist = site.write("srv/player/playlist.m3u", "intro.mp4\n")
+
+    site.apply()
+    assert playlist.read_text() == "intro.mp4\ncredits.mp4\n"
     assert_nothing_to_do(site)
 
 

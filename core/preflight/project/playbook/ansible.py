@@ -66,7 +66,7 @@ MODULE_HINTS = by_name(
         "import_role include_role": "make the role an action and call it with 'uses'",
         "import_tasks include include_tasks": f"paste the file's tasks here, or {_MOVE_TASKS}",
         "include_vars": _MOVE_VARS,
-        "ini_file": "if the section may be missing, add its heading with another such task first",
+        "ini_file": "add 'format: ini' unless the file's name ends in .ini",
         "lineinfile": MISSING_FILE,
         "local_action": (
             "a task always runs on its target: use another playbook; a wait_for after a restart "

@@ -60,7 +60,7 @@ CASES = [
     ("shortcut", {"destination": "C:\\a.lnk", "target": "C:\\a.exe", "args": "plain"}, SHORTCUT),
 ]
 # These have a test below, and one for all output formats in tests/e2e/secrets.
-ON_REAL_FILES = "authorized_key file file_line"
+ON_REAL_FILES = "authorized_key file file_key file_line"
 # These show only names, paths, numbers, digests and states, or have no diff.
 WITHOUT_FREE_TEXT = """archive assert automatic_logon chocolatey_package debug directory download
     firewall_rule group hostname package power_plan powershell reboot remove_appx_packages screen
@@ -142,6 +142,8 @@ def test_content_of_a_file(fields, private, show_diff, is_shown):
     [
         ("file", {"content": "plain"}, 0o600),
         ("file", {"content": "plain", "mode": "0600"}, 0o644),
+        ("file_key", {"format": "ini", "values": {"environment": "plain"}}, 0o600),
+        ("file_key", {"format": "ini", "remove": ["environment"]}, 0o644),
         ("file_line", {"line": "plain", "like": "environment*"}, 0o600),
         ("file_line", {"ensure": "absent", "like": "environment*"}, 0o644),
         ("file_line", {"line": "another line"}, 0o644),

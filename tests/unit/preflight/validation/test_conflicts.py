@@ -16,6 +16,10 @@ def keys(key, exclusive="true"):
     return f"{{authorized_key: {{user: u, key: {key}, exclusive: {exclusive}}}}}"
 
 
+def setting(params):
+    return f"{{file_key: {{path: /a, format: json, {params}}}}}"
+
+
 def loop(task, items="[a, b]"):
     return f"{{for_each: {items}, {task}}}"
 
@@ -51,6 +55,10 @@ def test_destructive_conflict_is_an_error(problems, tasks):
         ([keys(ANNA, "false"), keys(BO, "false"), keys(BO)], "list all keys in one task"),
         ([keys(ANNA), keys(BO, "false")], "list all keys in one task"),
         ([FILE, LINE], "create_only"),
+        ([FILE, setting("values: {a: 1}")], "create_only"),
+        ([setting("values: {a: {b: 1}}"), setting("values: {a: {b: true}}")], "key a.b of /a"),
+        ([setting("values: {a: {b: 1}}"), setting("remove: [a]")], "key a of /a"),
+        ([loop("file_key: {path: /a.ini, values: {a: '{{ item }}'}}")], "each item undoes"),
         ([LINE, "{file: {dest: '{{ p }}', content: x}}"], "content of /a"),
         ([loop("file: {dest: /a, content: '{{ item }}'}")], "each item undoes"),
         ([loop("file_line: {path: /a, block: '{{ item }}'}")], "its own marker"),
@@ -77,6 +85,7 @@ def test_other_conflict_is_a_warning(problems, tasks, message):
         [keys(ANNA, "false"), keys(f"[{ANNA}, {BO}]"), keys(f"[{BO}, {ANNA}]")],
         [keys(ANNA), "{shell: {cmd: 'true'}}", keys(BO)],
         [FILE, FILE],
+        [setting("values: {a: {b: 1}}"), setting("values: {a: {b: 1.0, c: 2}}, remove: [[a, d]]")],
         [LINE, "{file_line: {path: /a, line: z}}"],
         ["{file: {dest: /a, content: x, create_only: true}}", LINE],
         ["{directory: {path: /srv/a, ensure: absent}}", "{directory: {path: /srv/a}}"],

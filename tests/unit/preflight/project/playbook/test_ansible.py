@@ -162,7 +162,7 @@ def test_hints_for_variables_have_values(tmp_path):
         ("file: {dest: a, mode: u=rw,go=r}", "put a mode with commas in quotes"),
         ("modprobe: {name: a}", "has no equivalent"),
         ("ansible.posix.mount: {path: a}", "'preflight help mount'"),
-        ("community.general.ini_file: {path: a}", "use 'file_line'"),
+        ("community.general.ini_file: {path: a}", "use 'file_key'"),
         ("shell: {cmd: a}, environment: {A: b}", "the param 'env'"),
         ("command: a, environment: {A: b}", "the param 'env'"),
         ("file: {src: a, dest: b, remote_src: yes}", "move the path from src"),
@@ -339,9 +339,9 @@ def test_common_prefix_is_not_enough_for_a_suggestion(tmp_path, name, is_typo):
 
 def test_hint_for_ini_file_edits_only_its_section(tmp_path):
     site = Site(tmp_path)
-    params = yaml.safe_load(BUILTINS["file_line"].ansible["ini_file"])
-    site.playbook({"file_line": params | {"path": "app.ini"}})
-    for old in ("", "width = 1\n"):
+    params = yaml.safe_load(BUILTINS["file_key"].ansible["ini_file"])
+    site.playbook({"file_key": params | {"path": "app.ini"}})
+    for old in ("", "width=1\n"):
         site.write("app.ini", f"[icon]\nwidth=2\n[screen]\n{old}[logo]\nwidth=3\n")
         site.apply()
         assert site.read("app.ini") == "[icon]\nwidth=2\n[screen]\nwidth=800\n[logo]\nwidth=3\n"

@@ -1,0 +1,92 @@
+"""``file_key`` in playbooks. The formats' own tests are in ``tests/unit``."""
+
+import json
+
+import pytest
+
+from tests.support.site import Site
+
+
+@pytest.fixture
+def site(tmp_path):
+    return Site(tmp_path)
+
+
+def test_diff_has_only_the_changed_keys_and_hides_credentials(site):
+    old = {
+        "volume": 5,
+        "other": "Otter-1",
+        "db": {"password": "Otter-2"},
+        "token": {"a": "Otter-3"},
+    }
+    file = site.write("a.json", json.dumps(old))
+    values = {"volume": 70, "db": {"password": "Otter-4"}, "smtp_pass": "Otter-5"}
+    site.playbook(
+        {
+            "for_each": ["a", "b"],  # the items share one write
+            "file_key": {"path": str(file), "values": values, "remove": [["token", "{{ item }}"]]},
+        }
+    )
+    for output in (site.run("check", "site.yml"), site.apply("--output", "json")):
+        assert "key volume" in output
+        assert "key db.password" in output
+        assert "Otter" not in output
+    assert json.loads(file.read_text()) == old | values | {"token": {}}
+
+
+def test_hidden_values_are_not_recorded_as_params(site):
+    site.playbook({"file_key": {"path": "a.ini", "values": {"a": "Otter"}, "show_diff": False}})
+    assert "Otter" not in site.apply("--output", "json")
+    assert site.read("a.ini") == "a=Otter\n"
+
+
+def test_file_that_does_not_parse_stays(site):
+    site.write("a.json", '{"a": 1,\n"b')
+    site.playbook({"file_key": {"path": "a.json", "values": {"a": 2}}})
+    assert "a.json is not valid JSON: unterminated string in line 2" in site.apply(code=1)
+    assert site.read("a.json") == '{"a": 1,\n"b'
+
+
+def test_removal_creates_no_file(site):
+    site.playbook({"file_key": {"path": "a.json", "remove": ["a"]}})
+    site.apply()
+    assert site.read("a.json") is None
+
+
+def test_names_can_come_from_an_expression(site):
+    task = {"path": "a.json", "values": "{{ {item: 70} }}", "remove": [3]}
+    site.playbook({"for_each": ["a", 1], "file_key": task})
+    site.write("a.json", '{"1": 0, "3": 0}')
+    site.apply()
+    assert site.read("a.json") == '{"1": 70, "a": 70}'
+
+
+@pytest.mark.parametrize(
+    ("params", "problem"),
+    [
+        ({"path": "a.conf", "values": {"a": 1}}, "set format to json or ini"),
+        ({"values": {"a": {"b": 1}}, "remove": ["a", "c"]}, "a is both in values and in remove"),
+        ({"values": {"{{ 1 }}": 1}}, "is not evaluated as a template"),
+        ({"values": {"a": [1]}}, "is a list or a nested map"),
+        ({"section": "a", "option": "b", "value": 1}, "values: {screen: {width: 800}}"),
+        ({}, "values is missing"),
+    ],
+)
+def test_mistake_is_found_without_a_machine(site, params, problem):
+    site.playbook({"file_key": {"path": "a.ini", **params}})
+    assert problem in site.run("validate", "site.yml", code=2)
+
+
+def test_large_value_is_shown_as_a_digest(site):
+    site.write("a.json", json.dumps({"a": "x" * 100_000}))
+    site.playbook({"file_key": {"path": "a.json", "remove": ["a"]}})
+    assert "100002 bytes" in site.run("check", "site.yml", "--output", "json")
+
+
+@pytest.mark.tier("full")
+def test_file_of_ten_megabytes(site):
+    rest = "x" * 10**7
+    site.write("a.json", json.dumps({"a": 1, "b": rest}))
+    site.playbook({"file_key": {"path": "a.json", "values": {"a": 2}}})
+    site.apply()
+    assert json.loads(site.read("a.json")) == {"a": 2, "b": rest}
