@@ -26,7 +26,7 @@ PEERS = {
     "json": ("jq", ["jq", ".screen.width = 1920", "settings.json"]),
     "ini": ("configparser", [sys.executable, "-c", CONFIGPARSER]),
 }
-BYTES_PER_EXHIBIT = {"json": 132, "ini": 92}
+BYTES_PER_EXHIBIT = {"json": 123, "ini": 87}
 
 
 def content(kind: str, megabytes: float) -> str:
@@ -49,10 +49,14 @@ def content(kind: str, megabytes: float) -> str:
 
 
 def run(name: str, argv: list[str], file: Path, text: str) -> Cost:
-    file.write_text(text)
-    cost = measure(name, argv, file.parent, {}) or sys.exit(1)
+    """Print and return the cheapest of three runs."""
+    costs: list[Cost] = []
+    for _ in range(3):
+        file.write_text(text)
+        costs.append(measure(name, argv, file.parent, {}) or sys.exit(1))
+    cost = min(costs, key=lambda each: each.cpu)
     job = f"{file.suffix[1:]}, {len(text) / 10**6:.1f} MB, {name}"
-    print(f"{job:<30} {cost.wall:5.1f} s, {cost.cpu:5.1f} s of CPU, {cost.peak:4.0f} MiB")
+    print(f"{job:<30} {cost.wall:5.1f} s, {cost.cpu:5.2f} s of CPU, {cost.peak:4.0f} MiB")
     return cost
 
 

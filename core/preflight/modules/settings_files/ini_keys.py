@@ -91,10 +91,12 @@ def edit(text: str, values: Values, remove: Sequence[Key]) -> tuple[str, list[Ke
     edited = spliced(document.text, document.settings(values, changes))
     if changes:
         # A value can change the meaning of the lines around it, as by closing a stray quote.
+        added = [key for key, old, _ in changes if old is None and values[key[0]] != {}]
+        expected_count = document.key_count + len(added)
+        del document  # it takes many times the file's size in memory
         result, unmet = _Document(edited, spellings), list[KeyChange]()
         list(result.settings(values, unmet))
-        added = [key for key, old, _ in changes if old is None and values[key[0]] != {}]
-        if unmet or result.key_count != document.key_count + len(added):
+        if unmet or result.key_count != expected_count:
             key = label((unmet or changes)[0].key)
             raise ValueError(
                 f"would be read differently around {key} after the edit: use file_line"
