@@ -114,6 +114,12 @@ def content_claims(args: Args, sources: str, *, allows_edits: bool = False) -> t
     return claims
 
 
+def edit_claim(path: object) -> Claim:
+    """Return the claim of an edit, which conflicts with a task that sets the whole content."""
+    fix = "make this edit in the file's source, or set create_only there"
+    return Claim(("path", path), CONTENT, "edited", fix)
+
+
 def with_permissions(intent: str, args: Args) -> str:
     """Add the mode, owner and group that a task sets to its intent."""
     names = [name for name in ("mode", "owner", "group") if args.get(name) is not None]

@@ -65,6 +65,7 @@ from preflight.interfaces.resources import Resource
 from preflight.module_support.base import Applied, Diff, StateModule
 from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
+from preflight.module_support.effects import edit_claim
 from preflight.module_support.elevation import ALWAYS
 from preflight.module_support.key_lines import KeyLine, parse_key_line
 from preflight.module_support.params import (
@@ -79,14 +80,14 @@ from preflight.module_support.paths.inspection import (
     MAX_SHOWN_BYTES,
     PathState,
     expect_file,
-    expect_writable,
     read_path,
     too_large_error,
 )
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import NEED, assign, expect, padded
+from preflight.modules.file_writes.write import FileWrite
 from preflight.parsing.nested import texts_in
-from preflight.transfers.content import content_of, put_content
+from preflight.transfers.content import content_of
 from preflight.transfers.posix import PROLOGUE
 from preflight.warnings import NamedWarning, Warn
 
@@ -294,17 +295,17 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         expect_file(state.path, state.file)
         _, changes = _edit(params, state)
         if changes:
-            expect_writable(state.path, state.file)
+            _write(params, state).diff()  # it raises if this account cannot write the file
         # An earlier task may create the folder or the file, which must not void a review.
         repairs = [change for change in state.access if not state.home or change.before is not None]
         return Diff(changes=[*changes, *state.access], essential=[*changes, *repairs])
 
     def warnings(
-        self, _params: AuthorizedKeyParams, state: KeyFile, diff: Diff, ctx: TaskContext, /
+        self, params: AuthorizedKeyParams, state: KeyFile, diff: Diff, ctx: TaskContext, /
     ) -> Sequence[NamedWarning]:
         if state.access or not diff.changes:  # a repair gives the file to the task's user
             return []
-        return Permissions().owner_warnings(state.path, state.file, ctx)
+        return _write(params, state).warnings(ctx)
 
     def is_free_text(self, _params: AuthorizedKeyParams, change: Change) -> bool:
         """Return whether the old line has an option with a value, such as ``environment``."""
@@ -318,12 +319,12 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         if state.home:
             await _write_in_home(state, content if changes else state.file.content or b"", ctx)
         elif changes:
-            await Permissions().take_over(state.file, ctx)
-            script = Permissions().hand_over_script(state.file)
-            result, _ = await put_content(state.path, content_of(content), None, ctx, then=script)
-            if script and result is None:
-                await ctx.exec(script, short=True)
+            await _write(params, state).commit(ctx, "")
         return Applied(message=f"changed {state.path}")
+
+
+def _write(params: AuthorizedKeyParams, state: KeyFile) -> FileWrite:
+    return FileWrite(path=state.path, found=state.file, content=content_of(_edit(params, state)[0]))
 
 
 async def _write_in_home(state: KeyFile, content: bytes, ctx: TaskContext) -> None:
@@ -485,7 +486,8 @@ def _claims(args: Args) -> Iterator[Claim]:
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(on_path("edits", args.get("path")), claims=tuple(_claims(args)))
+    path, claims = args.get("path"), tuple(_claims(args))
+    return Effects(on_path("edits", path), claims=(*claims, edit_claim(path)) if path else claims)
 
 
 BUILTIN = Builtin(

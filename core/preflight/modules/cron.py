@@ -59,9 +59,10 @@ from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.module_support.base import Applied, Diff, StateModule, changed
 from preflight.module_support.builtin import Builtin
-from preflight.module_support.effects import claims_on, configured_by
+from preflight.module_support.effects import claims_on, configured_by, edit_claim
 from preflight.module_support.params import Scalar, as_text, bind, invalid
 from preflight.module_support.script_output import NEED, assign, expect, fields
+from preflight.modules.file_writes.scripts import REPLACE_FILE
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
@@ -111,19 +112,23 @@ echo content:
   fail "cron ignores it, because not only root can write to it: correct its owner and mode"
 cat "$path"
 """
-# cron ignores the temporary file because of its dot.
+# A lost connection ends the input like a complete upload, so its size is checked.
 _RECEIVE = """
-new=$(mktemp "${folder:-${TMPDIR:-/tmp}}/.preflight.XXXXXX") || exit 1
-trap 'rm -f "$new"' EXIT
-if [ -n "$private" ] || [ -z "$path" ]; then :
-elif [ -e "$path" ]; then cp -p "$path" "$new"
-else chmod 644 "$new"
-fi || exit 1
-cat >"$new" || exit 1
-[ "$(wc -c <"$new")" -eq "$size" ] || { echo "the upload is incomplete" >&2; exit 1; }
+receive() {
+  cat || exit 1
+  [ "$(wc -c <"$temporary")" -eq "$size" ] || { echo "the upload is incomplete" >&2; exit 1; }
+}
 """
-_WRITE_CRONTAB = 'crontab ${user:+-u "$user"} - <"$new"'
-_WRITE_FILE = 'if [ "$size" = 0 ]; then rm -f "$path"; else mv -f "$new" "$path"; fi'
+_WRITE_CRONTAB = """
+temporary=$(mktemp "${TMPDIR:-/tmp}/.preflight.XXXXXX") || exit 1
+trap 'rm -f "$temporary"' EXIT
+receive >"$temporary"
+crontab ${user:+-u "$user"} - <"$temporary"
+"""
+# cron ignores the temporary file because of its dot.
+_WRITE_FILE = f"""{REPLACE_FILE}
+if [ "$size" = 0 ]; then rm -f "$path"; else replace_file "$path" "$mode" receive; fi
+"""
 
 _Name = Annotated[
     str,
@@ -381,13 +386,8 @@ class CronModule(StateModule[CronParams, Crontab]):
         self, params: CronParams, _crontab: Crontab, diff: Diff, ctx: TaskContext
     ) -> Applied[Crontab]:
         content = str(diff.steps["text"]).encode(errors="surrogateescape")
-        variables = assign(
-            user=params.user,
-            path=params.path,
-            folder=params.path.rpartition("/")[0],
-            size=len(content),
-            private=bool(ctx.used_secrets),
-        )
+        mode = "600" if ctx.used_secrets else ""
+        variables = assign(user=params.user, path=params.path, size=len(content), mode=mode)
         write = _WRITE_FILE if params.file else _WRITE_CRONTAB
         result = await ctx.exec(NEED + variables + _CRONTAB + _RECEIVE + write, stdin=content)
         expect(result, f"cannot write {params.path or 'the crontab'}", prefer=('"-"',))
@@ -406,6 +406,8 @@ def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
 def _effects(args: Args) -> Effects:
     identity = "variable" if args.get("variable") else "name"
     claims = claims_on(args, f"cron {identity}", f"{identity} user file", "schedule job value")
+    if args.get("file"):
+        claims += (edit_claim(f"/etc/cron.d/{args['file']}"),)
     return Effects(configured_by("/var/spool/cron"), claims=claims)
 
 

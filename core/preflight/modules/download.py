@@ -106,18 +106,19 @@ from preflight.module_support.params import (
     bind,
     refuse_windows_path,
 )
-from preflight.module_support.paths.inspection import PathState, expect_file, expect_writable
+from preflight.module_support.paths.inspection import PathState, expect_file
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
 from preflight.module_support.web.http import TakenOverError
 from preflight.module_support.web.urls import display_url, parse_url
+from preflight.modules.file_writes.write import FileWrite
 from preflight.notes.paths import UrlNote
 from preflight.parsing.modes import fixed_bits, parse_mode
 from preflight.project.settings import Duration, parse_duration
-from preflight.redaction import is_private_mode
 from preflight.system.patterns import lazy_pattern
 from preflight.transfers.content import (
     ABSENT,
+    Content,
     Side,
     content_at,
     content_change,
@@ -244,13 +245,15 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         """Return the state that the file has if it came from the task's URL."""
         return replace(state, url_digest=self.url_digest(is_empty=state.is_empty))
 
-    def permissions_for(self, state: PathState) -> Permissions:
-        """Return the permissions with the number that a relative mode stands for on this target."""
-        return self.permissions.resolved(state, 0o644, replaced=self.is_outdated(state))
-
-    def is_private(self, state: PathState) -> bool:
-        """Return whether the file is or will be private, so that its digest must not be shown."""
-        return state.private or is_private_mode(self.permissions_for(state).mode)
+    def write(self, state: PathState) -> FileWrite:
+        """Return what has to be written. Only the digest of the content may be known so far."""
+        is_outdated = self.is_outdated(state)
+        return FileWrite(
+            path=self.dest,
+            found=state,
+            content=Content(sha256=self.sha256, size=0) if is_outdated else None,
+            permissions=self.permissions.resolved(state, 0o644, replaced=is_outdated),
+        )
 
 
 class DownloadModule(StateModule[DownloadParams, PathState]):
@@ -290,31 +293,23 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
     def diff(self, params: DownloadParams, state: PathState) -> Diff:
         path, missing = params.dest, state.kind == "missing"
         expect_file(path, state, if_folder="add the file's name to dest")
-        outdated, permissions = params.is_outdated(state), params.permissions_for(state)
-        changes = permissions.diff(path, state, replaced=outdated)
-        implied = permissions.implied_mode(path, state)
-        if not outdated:
-            return Diff(changes=changes + diff_leftover(path, state), implied=implied)
-        if not state.link:
-            expect_writable(path, state)
+        write = params.write(state)
+        if write.content is None:
+            diff = write.diff()
+            return replace(diff, changes=diff.changes + diff_leftover(path, state))
         origin = "of unknown origin" if params.is_unknown(state) else "from another URL"
         if state.url_digest == params.url_digest(is_empty=False):
             origin = "that has become empty"
         before = display_digest(state.sha256) if params.sha256 else Side(f"a file {origin}")
         after = display_digest(params.sha256) if params.sha256 else Side("a downloaded file")
         content = content_change(path, ABSENT if missing else before, after)
-        return Diff(
-            changes=[replace(content, moved_to=state.saved_to or msgspec.UNSET), *changes],
-            implied=implied + permissions.implied_owner(path, state),
-            steps={"fetch": True},
-            message=f"{path} would be downloaded",
-        )
+        diff = write.diff(replace(content, moved_to=state.saved_to or msgspec.UNSET))
+        return replace(diff, message=f"{path} would be downloaded")
 
     def warnings(
-        self, params: DownloadParams, state: PathState, diff: Diff, ctx: TaskContext
+        self, params: DownloadParams, state: PathState, _diff: Diff, ctx: TaskContext
     ) -> Sequence[NamedWarning]:
-        permissions = params.permissions_for(state)
-        return permissions.write_warnings(params.dest, state, ctx) if diff.steps else []
+        return params.write(state).warnings(ctx)
 
     def redact(
         self, params: DownloadParams, state: PathState, changes: list[Change], _ctx: TaskContext
@@ -326,7 +321,7 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
                 after="a downloaded file",
                 moved_to=change.moved_to,
             )
-            if change.path == params.dest and params.is_private(state)
+            if change.path == params.dest and params.write(state).is_private
             else change
             for change in changes
         ]
@@ -335,7 +330,7 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         self, params: DownloadParams, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Fetch and verify the file, move it into place, and set its permissions."""
-        path, permissions = params.dest, params.permissions_for(state)
+        path, permissions = params.dest, params.write(state).permissions
         outcome = _Outcome("", is_replaced=False)
         if not diff.steps:
             await remove_leftover(state, ctx)
@@ -434,7 +429,7 @@ async def _via_target(params: DownloadParams, state: PathState, ctx: TaskContext
             await remove_staging(root, ctx)
         raise
     if outcome.is_replaced:
-        mode = await params.permissions_for(state).prepare_write(state, ctx)
+        mode = await params.write(state).permissions.prepare_write(state, ctx)
         await folders.commit_file(path, root, Part(name, "", spool.size), mode)
     return outcome
 
@@ -457,7 +452,7 @@ async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskCon
         if outcome.is_replaced:
             if not content.is_staged:
                 await remove_leftover(state, ctx)
-            mode = await params.permissions_for(state).prepare_write(state, ctx)
+            mode = await params.write(state).permissions.prepare_write(state, ctx)
             await put_content(state.real_path, content, mode, ctx)
         return outcome
 
@@ -496,7 +491,11 @@ async def _is_page(spool: Spool, *, is_labelled: bool) -> bool:
 
 def _expect_checksum(params: DownloadParams, actual: str, state: PathState) -> None:
     if params.sha256 not in ("", actual):
-        found = "differs" if params.is_private(state) else f"is {actual}, expected {params.sha256}"
+        found = (
+            "differs"
+            if params.write(state).is_private
+            else f"is {actual}, expected {params.sha256}"
+        )
         raise ModuleError(f"its SHA-256 {found}: check url and checksum")
 
 

@@ -38,6 +38,7 @@ from preflight.module_support.effects import claims_on
 from preflight.module_support.elevation import ALWAYS
 from preflight.module_support.params import bind
 from preflight.module_support.script_output import NEED, assign, expect, fields, flush
+from preflight.modules.file_writes.scripts import REPLACE_FILE
 from preflight.warnings import NamedWarning, Warn
 
 _LABEL = r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
@@ -68,24 +69,13 @@ echo "running=$(uname -n)"
   { sub(/[#\r].*/, ""); for (i = 2; i <= NF; i++) if ($i == name) print "other_address=" $1 }
 ' /etc/hosts
 """
-# "rewrite FILE COMMAND..." replaces a file with the command's output. A bind mount, as in a
-# container, cannot be replaced and is overwritten instead.
 _CHANGE = r"""
-umask 022
-rewrite() {
-  file=$(readlink -f "$1") || exit 1
-  shift
-  staging=$file.preflight-new
-  trap 'rm -f "$staging"' EXIT
-  touch "$file" && cp -a "$file" "$staging" && "$@" >"$staging" && sync "$staging" || exit 1
-  if grep -qF " $file " /proc/mounts; then cat "$staging" >"$file" && rm "$staging"
-  else mv "$staging" "$file"
-  fi || exit 1
-}
+rewrite() { file=$1; shift; replace_file "$file" "" "$@" || exit; }
 # With manage_etc_hosts, cloud-init rewrites /etc/hosts anyway, and lists the fqdn there.
 [ ! -d "${cloud_init%/*}" ] ||
   rewrite "$cloud_init" printf 'preserve_hostname: true\nfqdn: "%s"\n' "$name"
 export hosts_line
+[ -z "$hosts_line" ] || [ -e /etc/hosts ] || rewrite /etc/hosts true
 [ -z "$hosts_line" ] || rewrite /etc/hosts awk '
   $1 == "127.0.1.1" && !seen++ { $0 = ENVIRON["hosts_line"] }
   { print }
@@ -163,7 +153,7 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
         """Edit /etc/hosts first, so that a retry still knows which name to remove from it."""
         line = _new_hosts_line(params.name, names)
         variables = assign(name=params.name, hosts_line=line, cloud_init=_CLOUD_INIT)
-        script = NEED + variables + _CHANGE + flush("/etc")
+        script = NEED + variables + REPLACE_FILE + _CHANGE + flush("/etc")
         state = await self.run_change(script, params, ctx, error="cannot set the host name")
         return Applied(state=state, message=f"set the host name to {params.name}")
 

@@ -38,7 +38,7 @@ from preflight.interfaces.target import NO_SHELL
 from preflight.parsing.modes import known_mode
 from preflight.parsing.nested import as_dict
 from preflight.plugins.discovery import DiscoveredPlugin
-from preflight.plugins.privacy import is_windows, public_files, would_expose_secret
+from preflight.plugins.privacy import is_windows, public_files, warnings_of_write
 from preflight.project.playbook.plugin_sources import SourceLookup
 from preflight.redaction import (
     has_secret,
@@ -170,7 +170,7 @@ class FileRules:
         if not ctx.holds_secret(text):
             return
         if has_secret(data, ctx):
-            if await would_expose_secret(path, data, ctx):
+            if await warnings_of_write(Warn.READABLE_SECRET, path, data, ctx):
                 self._warn_of_secret(path, ctx, is_certain=True)
                 ctx.raise_if_refused()
         elif await public_files([path], ctx):

@@ -24,10 +24,11 @@ from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.parsing.modes import leaves_reading_open
 from preflight.plugins.extensions import CopyParams, PutFileParams
 from preflight.plugins.file_rules import SCANNED_BYTES, FileRules
-from preflight.plugins.privacy import is_windows, quote_path
+from preflight.plugins.privacy import is_windows, quote_path, warnings_of_write
 from preflight.plugins.rpc.messages import INVALID_PARAMS, OP_FAILED, RpcError
 from preflight.scripting.posix import FOLLOW, IS_MISSING
 from preflight.system import packed
+from preflight.warnings import Warn
 
 NOT_FOUND = "not_found"
 DENIED = "denied"
@@ -112,6 +113,11 @@ async def write_file(params: PutFileParams, data: bytes | IO[bytes], ctx: TaskCo
     if leaves_reading_open(params.mode):
         await FileRules.of(ctx).refuse_if_exposed(params.path, _head(data), ctx)
     if not permissions_of(params):
+        # Asking costs a round trip, and elsewhere a link into memory is never a reason to refuse.
+        if params.path.startswith("/etc/"):
+            for warning in await warnings_of_write(Warn.LINK_INTO_MEMORY, params.path, b"\0", ctx):
+                ctx.warn(warning)
+            ctx.raise_if_refused()
         await ctx.put_file(params.path, data)
     elif isinstance(data, bytes):
         await ctx.run.call_builtin("file", {**args, "content": data}, _for_builtin(ctx), True)

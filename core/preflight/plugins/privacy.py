@@ -50,13 +50,15 @@ async def public_files(paths: Sequence[str], ctx: TaskContext) -> set[str]:
     return set()
 
 
-async def would_expose_secret(path: str, data: bytes, ctx: TaskContext) -> bool:
-    """Return whether the module ``file`` would refuse to write this secret without a mode."""
+async def warnings_of_write(
+    name: Warn, path: str, data: bytes, ctx: TaskContext
+) -> list[NamedWarning]:
+    """Return the warnings with this name that the module ``file`` has about writing ``data``."""
     found: list[NamedWarning] = []
     quiet = replace(ctx, review=NO_REVIEW, on_warning=found.append, is_for_plugin=True)
     with suppress(PreflightError):  # the write itself reports the cause
         await ctx.run.call_builtin("file", {"dest": path, "content": data}, quiet, False)
-    return any(warning.name is Warn.READABLE_SECRET for warning in found)
+    return [warning for warning in found if warning.name is name]
 
 
 async def _is_public_on_windows(path: str, ctx: TaskContext) -> bool:

@@ -16,7 +16,6 @@ from preflight.module_support.paths.homes import HAND_OVER, shown_owner
 from preflight.module_support.paths.inspection import (
     NO_NAME,
     PathState,
-    link_warnings,
     unless_prepared,
 )
 from preflight.module_support.script_output import assign, expect
@@ -271,14 +270,6 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         if not heir or self.allows_heir or self.owner or self.group:
             return []
         return [reserved_warning(path)]
-
-    def write_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
-        """Return the warnings for a file that is about to be written."""
-        return [
-            *self.owner_warnings(path, state, ctx),
-            *self.heir_warnings(path, state.heir),
-            *link_warnings(path, state.real_path, ctx),
-        ]
 
     def owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
         """Return the warning for a file that is about to be taken from another account."""

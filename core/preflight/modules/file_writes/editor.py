@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.events import Change
-from preflight.interfaces.effects import CONTENT, Claim, Effects, on_path
+from preflight.interfaces.effects import Claim, Effects, on_path
 from preflight.interfaces.module import (
     Args,
     CheckResult,
@@ -31,7 +31,7 @@ from preflight.interfaces.resources import Resource
 from preflight.module_support.base import Applied, Diff, StateModule
 from preflight.module_support.builtin import Builtin, NewPath
 from preflight.module_support.by_runtime import EVERYWHERE, WINDOWS, is_windows
-from preflight.module_support.effects import claims_on, is_absent
+from preflight.module_support.effects import claims_on, edit_claim, is_absent
 from preflight.module_support.elevation import in_protected_folder
 from preflight.module_support.params import (
     Account,
@@ -204,8 +204,7 @@ class FileEditor(StateModule[P, EditedFile[P]]):
     def _effects(self, args: Args) -> Effects:
         path, claims = args.get("path"), list(self.claims(args))
         if args.get("ensure", "present") == "present":
-            fix = "make this edit in the file's source, or set create_only there"
-            claims.insert(0, Claim(("path", path), CONTENT, "edited", fix))
+            claims.insert(0, edit_claim(path))
         claims += claims_on({**args, "ensure": None}, "path", "path", "mode owner group")
         return Effects(on_path("writes", path), claims=tuple(claims), shares_file=True)
 

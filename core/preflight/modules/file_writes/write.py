@@ -14,6 +14,7 @@ from preflight.module_support.paths.inspection import (
     PathState,
     digest_script,
     expect_writable,
+    link_warnings,
     parse_path,
     unless_prepared,
 )
@@ -65,7 +66,12 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
         """Return the warnings about the file's owner, and about a link that leads into memory."""
         if self.content is None:
             return []
-        return self.permissions.write_warnings(self.path, self.found, ctx)
+        path, found, permissions = self.path, self.found, self.permissions
+        return [
+            *permissions.owner_warnings(path, found, ctx),
+            *permissions.heir_warnings(path, found.heir),
+            *link_warnings(path, found.real_path, ctx),
+        ]
 
     @property
     def is_left_readable(self) -> bool:
@@ -87,8 +93,8 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
     async def commit(self, ctx: TaskContext, inspection: Query) -> Applied[PathState]:
         """Validate the content, replace the file atomically, and set its permissions.
 
-        The ``inspection`` shares the last round trip if it can. If it cannot, the result has no
-        state, and the caller has to inspect the file again.
+        The ``inspection`` shares the last round trip if it can. If it cannot, or if it is empty,
+        the result has no state, and the caller has to inspect the file again.
         """
         if is_windows(ctx):
             answer, sent_bytes = await self._commit_on_windows(ctx, inspection)
@@ -96,7 +102,7 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
             answer, sent_bytes = await self._commit_on_posix(ctx, str(inspection))
         verb = "created" if self.found.kind == "missing" else "changed"
         message = with_sent(f"{verb} {self.path}", sent_bytes)
-        return Applied(state=self._parse(answer, ctx), message=message)
+        return Applied(state=self._parse(answer, ctx) if inspection else None, message=message)
 
     async def _commit_on_windows(self, ctx: TaskContext, inspection: Query) -> Written:
         if self.content is None:
@@ -118,7 +124,8 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
             if permissions.owner is None and permissions.group is None:
                 if mode is None and permissions.mode not in (None, found.mode):
                     finish += f"chmod {permissions.mode:04o} {quote_path(path)}\n"
-                then = digest_script(path) if self._only_content_matters else finish + inspection
+                is_simple = inspection and self._only_content_matters
+                then = digest_script(path) if is_simple else finish + inspection
                 written = await put_content(path, content, mode, ctx, then=then, old=found)
                 if finish and written.inspection is None:  # this upload could not run the script
                     return written._replace(inspection=await ctx.exec(then, short=True))

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from preflight.module_support.params import invalid
+from preflight.modules.file_writes.scripts import REPLACE_FILE
 from preflight.modules.firewalls.entries import ANY, FirewallEntry, InboundSsh, has_port
 
 INSPECT = """
@@ -19,10 +20,7 @@ for listing in --list-all-policies --list-all-zones; do
 done
 echo ---; firewall-cmd --get-default-zone
 """
-_WRITE = """
-mkdir -p "${file%/*}" && printf '%s\\n' "$xml" >"$file.new" && sync "$file.new" &&
-  mv "$file.new" "$file" || exit
-"""
+_WRITE = REPLACE_FILE + """replace_file "$file" "" printf '%s\\n' "$xml" || exit"""
 # A reload discards the runtime rules. The listings lack the direct rules and the entries of IP
 # sets, which fail2ban uses, so these scripts note and restore them.
 _RELOAD = """
