@@ -13,13 +13,15 @@ from preflight.sources.digests import ListFolder
 
 
 class FolderSource(NamedTuple):
-    """How a module reads a source that is a folder, without what its param ``exclude`` matches."""
+    """How a module reads a source that is a folder."""
 
     list_names: ListFolder
     accepts_file: Callable[[Args], bool]
     """Whether a task may name a single file in place of the folder."""
     guards_others_files: Callable[[Args], bool]
     """Whether a task warns before it deletes what a colleague has applied from the folder."""
+    exclude_param: str = "exclude"
+    """The param with the patterns for what is not read in the folder."""
 
 
 class SourceParams(NamedTuple):
@@ -51,3 +53,5 @@ class Command(NamedTuple):
     """Whether PowerShell reads the scripts on every platform."""
     check_sources: tuple[str, ...] = ()
     """The sources that the check runs."""
+    guard_path_param: str = "creates"
+    """The param with a path whose existence shows that the task is done."""

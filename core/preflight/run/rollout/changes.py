@@ -70,14 +70,16 @@ def _selections(inputs: TaskInputs) -> dict[str, set[tuple[str, ...]]]:
     other param is rendered, because it may need the result of a task that has not run yet.
     """
     selections: dict[str, set[tuple[str, ...]]] = {}
-    if inputs.module.sources.folder is None:
+    if (folder := inputs.module.sources.folder) is None:
         return selections
     params = [
-        param for param in inputs.spec.params if param == "exclude" or inputs.is_source(param)
+        param
+        for param in inputs.spec.params
+        if param == folder.exclude_param or inputs.is_source(param)
     ]
     with suppress(PreflightError):  # reported when the task runs
         for _, args in inputs.items.runnable(params):
-            patterns = tuple(texts_in(args.get("exclude")))
+            patterns = tuple(texts_in(args.get(folder.exclude_param)))
             for _, name in inputs.sources(args):
                 selections.setdefault(name, set()).add(patterns)
     return selections

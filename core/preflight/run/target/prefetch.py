@@ -411,8 +411,8 @@ class CheckPrefetcher:
         if self._is_apply or not spec.on_change:
             return False
         params = dict(spec.params)
-        if self._context.module_inputs(spec.module).is_command:
-            params["creates"] = "/"
+        if command := self._context.module_inputs(spec.module).command:
+            params[command.guard_path_param] = "/"
         return self._is_batchable(replace(spec, params=params, retries=0, timeout=None))
 
     def _is_batchable(self, spec: TaskSpec) -> bool:

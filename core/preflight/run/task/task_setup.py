@@ -98,8 +98,10 @@ class TaskSetup(msgspec.Struct, frozen=True, kw_only=True):
         if spec.is_health and modules.is_plugin(spec.module):
             module = HealthCheckPlugin(module)
 
-        may_accept_failure = spec.tolerates_failure and "creates" in spec.params
-        if self.inputs.module.is_command and (spec.handles_result or may_accept_failure):
+        command = self.inputs.module.command
+        has_guard_path = command is not None and command.guard_path_param in spec.params
+        may_accept_failure = spec.tolerates_failure and has_guard_path
+        if command and (spec.handles_result or may_accept_failure):
             module = CommandModule(module, self.results)
         elif spec.read_only:
             module = ReadingModule(module, self.results)
