@@ -21,9 +21,8 @@ An upload works as described in [Copy folders and large files](../transfers.md).
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
 or 0755 if its source is executable. Every account can read such a file, so a task without a `mode`
 fails if [its source is private](../warnings.md#private_source), or if it [writes a
-secret](../secrets.md#set-the-permissions-of-a-file-that-contains-a-secret). A source that Git
-tracks counts as private only if it is a private key, so set `mode: "0600"` for other committed
-secrets.
+secret](../secrets.md#set-the-permissions-of-a-file-that-contains-a-secret). A new copy of a private
+key gets 0600 instead, unless its folder already keeps other accounts out.
 
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
 [makes its copy executable](sync.md#permissions-of-synced-files) too, unless the task has a `mode`.
@@ -236,6 +235,7 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
     content: Content | None = None
     pointer: Content | None = None
     is_confidential: bool = False  # it has a private source, and that is not just due to a umask
+    hides_new_key: bool = False  # it is a private key without a mode
 
     def resolved(self, state: PathState) -> DesiredFile:
         """Return the file for this target, with a number in place of a relative mode.
@@ -257,11 +257,14 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
         file = self.resolved(state)
         differs = file.content is not None and file.content.sha256 != state.sha256
         is_written = state.kind == "missing" or (differs and not self.params.create_only)
+        permissions = file.permissions
+        if self.hides_new_key and state.kind == "missing" and not state.in_private_folder:
+            permissions = msgspec.structs.replace(permissions, mode=0o600)
         return FileWrite(
             path=self.path,
             found=state,
             content=file.content_to_write(state) if is_written else None,
-            permissions=file.permissions,
+            permissions=permissions,
             validate=self.params.validate,
         )
 
@@ -348,7 +351,12 @@ class FileModule(StateModule[DesiredFile, PathState]):
             stand_in = Content(sha256=real.sha256, size=real.size, private=content.private)
             return msgspec.structs.replace(file, content=stand_in, pointer=content)
         file = msgspec.structs.replace(file, content=content)
-        return msgspec.structs.replace(file, is_confidential=await _is_confidential(file, ctx))
+        if not await _is_confidential(file, ctx):
+            return file
+        # A secret is refused instead, because the validation has asked for its mode.
+        has_no_mode = file.params.mode is None and not (is_windows(ctx) or ctx.used_secrets)
+        hides_new_key = has_no_mode and file.is_private_key
+        return msgspec.structs.replace(file, is_confidential=True, hides_new_key=hides_new_key)
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Make the change, and start again if a small source is saved meanwhile."""
@@ -425,8 +433,13 @@ class FileModule(StateModule[DesiredFile, PathState]):
         is_plain = reusable and not (file.params.validate or write.content.is_staged)
         only_creates = is_plain and not has_leftover(state)
         size = 0 if write.content.remote_path else write.content.size
+        diff = write.diff(change)
+        if file.hides_new_key:  # an earlier task may make its folder private, so no review binds it
+            mode = [each for each in diff.changes if each.attribute == "mode"]
+            others = [each for each in diff.changes if each not in mode]
+            diff = msgspec.structs.replace(diff, changes=others, implied=mode + diff.implied)
         return msgspec.structs.replace(
-            write.diff(change),
+            diff,
             reusable=reusable,
             footprint=state.footprint_of_creation if only_creates else CHANGES_ANYTHING,
             to_send_bytes=size,
