@@ -17,7 +17,7 @@ from preflight.project.inventory.hosts import PROCESSORS
 
 MANIFEST_NAME = "manifest.json"
 SIGNATURE_NAME = "manifest.json.sig"
-FORMAT_VERSION = 10
+FORMAT_VERSION = 11
 """What ``stage`` writes. Older engines refuse it, since they give its tasks other meanings."""
 OLDEST_OWN_VERSION = 3
 """Formats 1 and 2 belong to Preflight 1.0; see :mod:`preflight.bundles.legacy`."""

@@ -453,7 +453,7 @@ def test_absolute_paths_are_bundled_and_never_read_from_the_target(site, tmp_pat
     assert apply(site).returncode == 0
     assert written(site) == {"film": "staged"}
     with zipfile.ZipFile(site.lobby) as bundle:
-        assert json.loads(bundle.read("manifest.json"))["format_version"] == 10
+        assert json.loads(bundle.read("manifest.json"))["format_version"] == 11
 
 
 def test_only_templates_are_read_for_variables(site):

@@ -209,7 +209,7 @@ def test_release_0_16_refuses_a_new_bundle(
 ) -> None:
     old = Release("0.16.0", tmp_path_factory.mktemp("release"))
     refused = old.preflight(site.folder, "apply", "--bundle", str(stage(site)), "-t", "desk")
-    assert "bundle format 10 is not supported: upgrade preflight" in refused.out + refused.err
+    assert "bundle format 11 is not supported: upgrade preflight" in refused.out + refused.err
 
 
 def test_fallback_for_the_bare_name_groups_reads_no_inventory(
