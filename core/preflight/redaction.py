@@ -8,18 +8,16 @@ has no mode to go by: its old value is hidden in any project that has or had sec
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from msgspec import UNSET
-from msgspec.structs import replace
 
 from preflight.events import Change
 from preflight.events.masking import MASK, Secrets
 from preflight.events.masking.credentials import has_credential
 from preflight.events.masking.names import is_sensitive_name
 from preflight.interfaces.module import Args, TaskContext
-from preflight.parsing.nested import texts_in
+from preflight.parsing.nested import as_dict, texts_in
 from preflight.warnings import NamedWarning, Warn
 
 _CONTENT_PARAMS = ("content", "line", "block", "replace", "values")
@@ -36,11 +34,15 @@ def redact_content(
     change: Change, ctx: TaskContext, *, private: bool, show_diff: bool | None
 ) -> Change:
     """Replace sensitive content with placeholders; ``show_diff`` overrides the decision."""
-    if show_diff is None:
-        text = f"{change.before or ''}\n{change.after or ''}"
-        is_private = private or bool(ctx.used_secrets) or _is_credential_key(change)
-        show_diff = not (is_private or is_sensitive(text, ctx))
-    return change if show_diff else hidden(change)
+    return change if may_show(change, ctx, private=private, show_diff=show_diff) else hidden(change)
+
+
+def may_show(change: Change, ctx: TaskContext, *, private: bool, show_diff: bool | None) -> bool:
+    if show_diff is not None:
+        return show_diff
+    text = f"{change.before or ''}\n{change.after or ''}"
+    is_private = private or bool(ctx.used_secrets) or _is_credential_key(change)
+    return not (is_private or is_sensitive(text, ctx))
 
 
 def _is_credential_key(change: Change) -> bool:
@@ -65,7 +67,14 @@ def has_private_text(params: Args, public_content: Callable[[Args], Args] | None
     withheld = [value for name, value in params.items() if shown[name] is not value]
     if any(_spelled_out(str(value)).strip() for value in withheld):
         return True
-    return any(has_credential(_spelled_out(text)) for text in texts_in(params))
+    texts = [*map(_spelled_out, texts_in(params)), *_settings_in(params.get("values"))]
+    return any(map(has_credential, texts))
+
+
+def _settings_in(values: object) -> Iterator[str]:
+    """Yield each entry of a nested map as ``key=value``, since only its key may mark a password."""
+    for key, value in as_dict(values).items():
+        yield from _settings_in(value) if as_dict(value) else [f"{key}={_spelled_out(str(value))}"]
 
 
 def _spelled_out(text: str) -> str:
@@ -123,17 +132,6 @@ def readable_secret_warning(path: str, *, windows: bool, takes_mode: bool = True
         return Warn.READABLE_SECRET.saying(f"{problem}: set access and only_access on its folder")
     fix = "set mode: '0600'" if takes_mode else "in the plugin, call put_file with mode='0600'"
     return Warn.READABLE_SECRET.saying(f"{problem}: {fix}, or another explicit mode")
-
-
-def without_context(change: Change) -> Change:
-    """Keep only the lines that differ, since another task may keep a secret in the others."""
-    if change.before is None or change.after is None:
-        return change
-    old, new = Counter(change.before.splitlines()), Counter(change.after.splitlines())
-    removed, added = ("\n".join([*lines.elements(), ""]) for lines in (old - new, new - old))
-    return replace(
-        change, before=removed, after=added, moved_to=UNSET, sizes=UNSET, first_line=UNSET
-    )
 
 
 def redact_old_text(change: Change, ctx: TaskContext) -> Change:

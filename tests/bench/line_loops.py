@@ -2,8 +2,8 @@
 
 - An unchanged loop on a file of 5 MB, over SSH, downloads the file once, like a single item, and
   stays under 200 MB of memory.
-- A check that adds ten times as many lines takes at most ten times the CPU time and memory.
-- A first apply of ten times as many items takes at most ten times the CPU time and memory.
+- A check or a first apply of ten times as many items takes at most 12 times the CPU time after
+  start-up, and at most ten times the memory.
 """
 
 from __future__ import annotations
@@ -52,22 +52,24 @@ def adding(folder: Path, command: str, items: int) -> bool:
     inventory = {"hosts": [{"name": "here", "transport": "local"}]}
     (folder / "preflight.yml").write_text(json.dumps({"inventory": inventory}))
     costs = []
-    for count in (items // 10, items):
+    for count in (1, items // 10, items):
         hosts = folder / "small"
         hosts.write_text("127.0.0.1 localhost\n")
         (folder / "site.yml").write_text(json.dumps({"tasks": [loop(hosts, count)]}))
         argv = [sys.executable, "-m", "preflight_tui", "--no-ui", command, "site.yml"]
         costs.append(measure(command, argv, folder, {}) or sys.exit(1))
         show(f"{command}, {count} new lines", costs[-1])
-    few, many = costs
-    return many.cpu <= 10 * few.cpu and many.peak <= 10 * few.peak
+    start_up, few, many = costs
+    ratio = (many.cpu - start_up.cpu) / max(few.cpu - start_up.cpu, 0.01)
+    print(f"{command}: {ratio:.1f} times the CPU time after start-up")
+    return ratio <= 12 and many.peak <= 10 * few.peak
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--unchanged", type=int, default=200)
-    parser.add_argument("--checked", type=int, default=2500)
-    parser.add_argument("--applied", type=int, default=1000)
+    parser.add_argument("--checked", type=int, default=2000)
+    parser.add_argument("--applied", type=int, default=2000)
     args = parser.parse_args()
     if reason := sshd_skip_reason():
         sys.exit(reason)

@@ -107,8 +107,8 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
     ``before_kind`` and ``after_kind`` mark a side that is a ``digest`` (a hash or size in place of
     content), a placeholder for ``hidden`` text, or the ``registry_text`` that is replaced.
     In the diff of a folder, ``sizes`` has the bytes of each side that exists, if all are files,
-    and ``omitted`` counts the changes that this entry stands for. A file that ``sync`` replaces may
-    have its changed ``lines``, as unified hunks without context, or the reason in ``why_no_lines``.
+    and ``omitted`` counts the changes that this entry stands for. An edited or synced file may have
+    its changed ``lines``, as unified hunks without context, or the reason in ``why_no_lines``.
     If both sides are excerpts that leave out the start of a file, they begin at ``first_line``.
     """
 

@@ -9,6 +9,7 @@ import posixpath
 
 from preflight.interfaces.effects import (
     CONTENT,
+    EDITED,
     EXISTENCE,
     READS_EVERYTHING,
     Claim,
@@ -116,8 +117,8 @@ def content_claims(args: Args, sources: str, *, allows_edits: bool = False) -> t
 
 def edit_claim(path: object) -> Claim:
     """Return the claim of an edit, which conflicts with a task that sets the whole content."""
-    fix = "make this edit in the file's source, or set create_only there"
-    return Claim(("path", path), CONTENT, "edited", fix)
+    fix = "make this edit in the file's source, or set create_only in a file task"
+    return Claim(("path", path), CONTENT, EDITED, fix)
 
 
 def with_permissions(intent: str, args: Args) -> str:

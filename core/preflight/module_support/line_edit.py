@@ -26,6 +26,7 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
+from preflight.events.changed_lines import lines_of
 from preflight.interfaces.module import SshdLine
 from preflight.module_support.sections import (
     SSHD,
@@ -53,7 +54,6 @@ MAX_BYTES = 8 * 2**20
 
 TOO_LARGE = f"is or would be larger than {MAX_BYTES // 2**20} MiB: use the 'file' module instead"
 
-_LINE = re.compile(r"[^\n]*\n|[^\n]+")
 _COMMENTED_HEADING = re.compile(r"\s*(\[.*?\])\s*[#;]")
 _COMMENT = re.compile(r"^\s*[#;]")
 _LIGHTDM_SEATS = "[Seat:*]"  # the name of a section, never a pattern for the other seats
@@ -149,9 +149,9 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             text = data[len(bom) :].decode(encoding, "surrogateescape")
         except UnicodeDecodeError as exc:
             raise ValueError("is not a text file") from exc
-        if text.count("\0") * 3 > len(text):
+        if "\0" in text and text.count("\0") * 3 > len(text):
             raise ValueError("is not a text file: save it as UTF-8, or as UTF-16 with a BOM")
-        if "\r" in text.strip() and "\n" not in text and self.replace is None:
+        if "\n" not in text and "\r" in text.strip() and self.replace is None:
             raise ValueError("has lines that end with CR alone: convert them to LF or CRLF")
         if self.format is None and (recognised := format_of("", text)):
             return msgspec.structs.replace(self, format=recognised).apply(data)
@@ -166,8 +166,6 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             message = f"takes more than {_time_limit(len(text)):.0f} s to search: simplify regex"
             raise ValueError(message) from exc
         content = bom + edited.encode(encoding, "surrogateescape")
-        if len(content) > MAX_BYTES:
-            raise ValueError(TOO_LARGE)
         # A loop keeps the results of its items, which must not each hold a copy of the file.
         return Edited(data if content == data else content, warnings)
 
@@ -175,7 +173,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         """Return the settings of sshd that the edit has put above the first ``Match``."""
         if self.format is not SSHD or self.absent:
             return []
-        lines: list[str] = _LINE.findall(text_of(edited))
+        lines = lines_of(text_of(edited))
         if self.marker:
             positions = self._marker_positions(lines)
             own = range(positions[0] + 1, positions[-1]) if positions else ()
@@ -194,7 +192,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
     def block_in(self, text: str) -> str | None:
         """Return the :func:`normal_block` between the markers, or ``None`` if there are none."""
-        lines: list[str] = _LINE.findall(text)
+        lines = lines_of(text)
         positions = self._marker_positions(lines)
         return normal_block("".join(lines[positions[0] + 1 : positions[-1]])) if positions else None
 
@@ -231,7 +229,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         """Refuse to remove a heading whose settings would then join the section above it."""
         if self.format is None or edited == text or (self.block and not self.absent):
             return
-        old, new = (Layout(self.format, _LINE.findall(each)) for each in (text, edited))
+        old, new = (Layout(self.format, lines_of(each)) for each in (text, edited))
         for heading, line in old.stranded_in(new):
             if not any(other._disables(line, text) for other in self.others()):
                 yield Warn.AMBIGUOUS_LINE.saying(
@@ -266,7 +264,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     def _edit_lines_once(self, text: str, warnings: list[NamedWarning]) -> str:
         if self._only_appends():
             return self._append(text)
-        lines: list[str] = _LINE.findall(text)
+        lines = lines_of(text)
         if self.marker:
             self._set_block(lines, warnings)
         elif self.absent:

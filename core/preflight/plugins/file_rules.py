@@ -30,6 +30,7 @@ from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.events import Change
+from preflight.events.changed_lines import without_context
 from preflight.events.from_text.changes import has_only_hashes
 from preflight.events.masking.credentials import has_credential
 from preflight.events.plain_change import PlainChange
@@ -45,9 +46,8 @@ from preflight.redaction import (
     hidden,
     is_private_mode,
     is_sensitive,
+    may_show,
     readable_secret_warning,
-    redact_content,
-    without_context,
 )
 from preflight.system import packed
 from preflight.warnings import NamedWarning, Warn
@@ -263,17 +263,14 @@ class FileRules:
         return read or (path if _ABSOLUTE.match(path) else "")
 
     def _shown_content(self, change: Change, file: str, index: int, ctx: TaskContext) -> Change:
-        if (show_diff := self.show_diff(index)) is True:
-            return change
-        lines = without_context(change)
+        lines = without_context(change, ctx.mask)
         may_remove_secret = ctx.run.has_secrets and bool(lines.before) and not lines.after
         names_credential = has_credential(f"{change.path}=value")
         private = file in self._private or may_remove_secret or names_credential
         # A secret among a plugin's params is often a token for a service, and in no file.
         by_content = replace(ctx, used_secrets=())
-        if redact_content(change, by_content, private=private, show_diff=show_diff) is not change:
-            return self._hidden(change)
-        return lines if ctx.run.has_secrets else change
+        is_shown = may_show(change, by_content, private=private, show_diff=self.show_diff(index))
+        return lines if is_shown else self._hidden(change)
 
     def _shown_setting(self, change: Change, index: int, ctx: TaskContext) -> Change:
         show_diff = self.show_diff(index)

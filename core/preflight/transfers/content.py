@@ -36,13 +36,11 @@ from preflight.sources.small_sources import SmallSources
 from preflight.system import packed
 from preflight.system.threads import run_briefly, run_in_thread
 from preflight.transfers.delta.bases import is_worth_patching
-from preflight.transfers.delta.compression import is_compressible, shrinks
 from preflight.transfers.listed_files import (
     ListedFile,
     expect_unwritten,
     identity_of,
 )
-from preflight.transfers.lost_scripts import LostScripts
 from preflight.transfers.staging import upload_file
 
 _PROGRAM_STARTS = (b"#!", b"\x7fELF")
@@ -152,12 +150,11 @@ def display_digest(sha256: str, size: int | None = None) -> Side:
 
 def display_content(content: Content | bytes) -> Side:
     """Return small text verbatim, and the hash and size of anything else."""
+    data = content if isinstance(content, bytes) else content.data
+    if data is not None and len(data) <= MAX_SHOWN_BYTES and b"\0" not in data:
+        with suppress(UnicodeDecodeError):
+            return Side(data.decode())
     content = content_of(content) if isinstance(content, bytes) else content
-    if content.data is not None and content.size <= MAX_SHOWN_BYTES and b"\0" not in content.data:
-        try:
-            return Side(content.data.decode())
-        except UnicodeDecodeError:
-            pass
     return display_digest(content.sha256, content.size)
 
 
@@ -184,6 +181,8 @@ async def put_content(
                 raise
     if content.is_staged or not content.can_resume:
         return await _put_plain(dest, content, mode, ctx, then)
+    from preflight.transfers.lost_scripts import LostScripts  # a check does not need it
+
     # Staging takes more round trips, which only a line that has failed is worth.
     lost_scripts = LostScripts(ctx)
     with lost_scripts.held():
@@ -245,6 +244,8 @@ def _open(content: Content) -> BinaryIO | Hashed:
 
 def _open_to_compress(content: Content, sources: SmallSources) -> BinaryIO | Hashed:
     """Like :func:`_open`, but tell the transport if the content shrinks. Blocks."""
+    from preflight.transfers.delta.compression import shrinks  # only for a remote target
+
     if content.size >= LARGE_BYTES:
         return _open(content)
     if content.path is None:
@@ -296,6 +297,8 @@ def _bytes_held(content: Content | None) -> int:
 
 @lru_cache(maxsize=1024)
 def _file_shrinks(path: Path, size: int, _sha256: str) -> bool:
+    from preflight.transfers.delta.compression import is_compressible
+
     return is_compressible([Part("", str(path), size)])
 
 

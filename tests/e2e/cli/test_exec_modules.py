@@ -171,6 +171,7 @@ def test_bad_params_fail_as_in_a_playbook_before_any_contact(project, name, para
         ("file", {"dest": "w", "content": f"password={PIN}\n"}, ["--apply"]),
         ("file", {"dest": "w", "content": PIN, "mode": "0600"}, []),
         ("file_line", {"path": "w", "line": f"password={PIN}", "create": True}, []),
+        ("file_key", {"path": "w.json", "values": {"db": {"password": PIN}}}, []),
         ("probe", {"pin": PIN, "apply": "ApplyResult(args['pin'])"}, ["--apply"]),
         ("probe", {"pin": "{{ code }}"}, ["--apply", "-e", f"code={PIN}"]),
     ],

@@ -1,4 +1,4 @@
-"""The item of a ``file_line`` loop records only the part of the file that it edits."""
+"""The diff of a ``file_line`` task or item has only the lines that it changes."""
 
 import random
 import re
@@ -7,8 +7,8 @@ import subprocess
 import pytest
 
 from preflight.events import Change, ItemFinished
+from preflight.events.changed_lines import without_context
 from preflight.events.masking import Secrets
-from preflight.run.task.excerpts import excerpt
 from preflight_tui.views.changes.diff import diff_lines
 from tests.support.builtin_run import run_tasks
 from tests.support.modules import CountedTarget
@@ -32,23 +32,35 @@ async def test_diff_has_the_line_numbers_of_the_file(tmp_path, length):
     new.write_text(text)
     old.write_text(text.replace("line20\n", "line20\na\n"))
     _, change = await changes_of_loop(new, ["a", "b"], after="line20")
-    expected = subprocess.run(["diff", "-u", old, new], capture_output=True, text=True, check=False)
-    assert shown(change) == expected.stdout.splitlines()[2:]
-    assert (change.first_line, change.before.count("\n")) == (19, 6)
+    diff = subprocess.run(["diff", "-U0", old, new], capture_output=True, text=True, check=False)
+    assert shown(change) == diff.stdout.splitlines()[2:]
+    assert (change.before, change.after) == ("", "b\n")
 
 
-def test_excerpt_is_shown_like_the_whole_diff():
-    rng = random.Random(0)
-    for _ in range(500):
+def test_patch_turns_the_old_file_into_the_new_one(tmp_path):
+    rng, path = random.Random(0), tmp_path / "file"
+    for _ in range(150):
         old = [f"{number}\f" + rng.choice(["\n", "\r\n"]) for number in range(rng.randrange(20))]
+        old = ["\n"] * rng.randrange(3) + old
         new = list(old)
         for edit in range(rng.randint(1, 3)):
             start = rng.randint(0, len(new))
             new[start : start + rng.randrange(3)] = [f"new{edit}\n"] * rng.randrange(2)
-        before, after = ("".join(side).removesuffix(rng.choice(["", "\n"])) for side in (old, new))
-        if before != after:
-            change = Change(path="file", before=before, after=after)
-            assert shown(excerpt(change, str)) == shown(change)
+        before, after = "".join(old), "".join(new).removesuffix(rng.choice(["", "\n"]))
+        if before == after:
+            continue
+        change = without_context(Change(path="file", before=before, after=after), str)
+        path.write_bytes(before.encode())
+        patch = f"--- a\n+++ b\n{change.lines}\n".encode()
+        subprocess.run(["patch", "--binary", "--silent", path], input=patch, check=True)
+        assert path.read_bytes().decode() == after
+        kept = set(before.split("\n")[:-1]) & set(after.split("\n")[:-1]) - {""}
+        assert kept.isdisjoint(f"{change.before}\n{change.after}".split("\n"))
+
+
+def test_text_is_not_shown_next_to_a_digest():
+    change = Change(path="file", before="sha256 00", before_kind="digest", after="pwd=Otter\n")
+    assert "Otter" not in repr(without_context(change, str))
 
 
 @pytest.mark.parametrize("lines_above", [0, 20_000])
@@ -62,7 +74,7 @@ async def test_part_of_a_private_key_is_not_recorded(tmp_path, lines_above):
 
 def test_part_of_a_secret_of_several_lines_is_not_recorded():
     secret = "\n".join(f"p{number}" for number in range(8))
-    change = Change(path="file", before=f"{secret}\n", after=f"{secret}\nnew\n")
+    change = Change(path="file", before=f"{secret}\n", after="p7\nnew\n")
     mask = Secrets([secret]).mask
-    cut = excerpt(change, mask)
-    assert not re.search(r"p\d", mask(cut.before) + mask(cut.after))
+    cut = without_context(change, mask)
+    assert not re.search(r"p[0-6]", f"{cut.before}{cut.after}{cut.lines}")

@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.events import Change
+from preflight.events.changed_lines import around_changes, without_context
 from preflight.interfaces.effects import Claim, Effects, on_path
 from preflight.interfaces.module import (
     Args,
@@ -53,8 +54,8 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.file_writes.excerpts import reviewed_change
 from preflight.modules.file_writes.write import FileWrite
 from preflight.parsing.modes import parse_mode
-from preflight.redaction import redact_content, without_context
-from preflight.transfers.content import content_of
+from preflight.redaction import hidden, may_show
+from preflight.transfers.content import Content, content_of
 from preflight.transfers.validator import check_validator
 from preflight.warnings import NamedWarning
 
@@ -143,10 +144,12 @@ class EditedFile(Generic[P]):
     def write(self) -> FileWrite:
         file, content = self.file, self.edited.content
         is_changed = content != (file.content or b"")
+        # Of a loop's many edits only the last is written, so the digest waits until then.
+        unhashed = Content(sha256="", size=len(content), data=content)
         return FileWrite(
             path=self.path,
             found=file,
-            content=content_of(content) if is_changed else None,
+            content=unhashed if is_changed else None,
             permissions=self.params.permissions.resolved(file, 0o644, replaced=is_changed),
             validate=self.params.validate,
         )
@@ -297,27 +300,32 @@ class FileEditor(StateModule[P, EditedFile[P]]):
     def redact(
         self, params: P, state: EditedFile[P], changes: list[Change], ctx: TaskContext
     ) -> list[Change]:
-        """Hide sensitive content, and the lines in which another task may keep a secret."""
+        """Show only what the edit changes, and hide even that if it is sensitive."""
         if not (changes and state.content_changes):
             return changes
         # A part of the file may have a key's body, but not the line that gives the key away.
         private = state.write.is_private or b"PRIVATE KEY-----" in (state.file.content or b"")
         shown: list[Change] = []
         for change in state.content_changes:
-            lines = change if state.edited.changes else without_context(change)
+            sides = change.before or "", change.after or ""
+            has_known_secret = any(ctx.mask(side) != side for side in sides)
+            lines = nearby = change
+            if not state.edited.changes:
+                nearby = change if has_known_secret else around_changes(change)
+                lines = without_context(nearby, ctx.mask)
             may_remove_secret = ctx.run.has_secrets and bool(lines.before) and not lines.after
-            is_private = private or may_remove_secret
-            visible = redact_content(change, ctx, private=is_private, show_diff=params.show_diff)
-            is_cut = visible is change and ctx.run.has_secrets and not params.show_diff
-            shown.append(lines if is_cut else visible)
+            is_private = private or may_remove_secret or has_known_secret
+            is_shown = may_show(nearby, ctx, private=is_private, show_diff=params.show_diff)
+            shown.append(lines if is_shown else hidden(change))
         return shown + changes[len(shown) :]
 
     async def change(
         self, _params: P, state: EditedFile[P], _diff: Diff, ctx: TaskContext
     ) -> Applied[EditedFile[P]]:
-        content = state.write.content or content_of(state.edited.content)
+        content = content_of(state.edited.content)
+        write = replace(state.write, content=state.write.content and content)
         inspection = "" if is_windows(ctx) else path_script(state.path, ctx, sha256=content.sha256)
-        applied = await state.write.commit(ctx, inspection)
+        applied = await write.commit(ctx, inspection)
         if content.size > MAX_SHOWN_BYTES:
             _large_file(state.file, ctx).keep(state.edited.content)  # which saves a download
         if applied.state is None or applied.state.sha256 != content.sha256:

@@ -9,7 +9,6 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Answer, ExecResult, Query
 from preflight.module_support.base import Applied, Diff, run_and_inspect
 from preflight.module_support.by_runtime import is_windows
-from preflight.module_support.params import quote_path
 from preflight.module_support.paths.inspection import (
     PathState,
     digest_script,
@@ -122,8 +121,6 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
             mode = await permissions.prepare_write(found, ctx)
             # Unless the task sets an owner or a group, the upload can do all that is left.
             if permissions.owner is None and permissions.group is None:
-                if mode is None and permissions.mode not in (None, found.mode):
-                    finish += f"chmod {permissions.mode:04o} {quote_path(path)}\n"
                 is_simple = inspection and self._only_content_matters
                 then = digest_script(path) if is_simple else finish + inspection
                 written = await put_content(path, content, mode, ctx, then=then, old=found)

@@ -30,7 +30,6 @@ from preflight.interfaces.module import (
     check_item,
 )
 from preflight.interfaces.target import NextChecks
-from preflight.run.task.excerpts import changes_of_item
 from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler, Turn
 from preflight.run.task.journal import TaskJournal
 
@@ -140,7 +139,7 @@ class JoinedEdits:
             return result
         shown = CheckResult(
             needs_change=check.needs_change,
-            with_lines=changes_of_item(check, ctx),
+            with_lines=ctx.visible_changes(check),
             sshd_lines=check.sshd_lines,
         )
         return replace(result, check=shown)

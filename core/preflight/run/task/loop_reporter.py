@@ -29,7 +29,6 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.refusal import ReviewError
 from preflight.run.task.dry_run import WaitingError, classify_failure, touches_of
-from preflight.run.task.excerpts import changes_of_item
 from preflight.run.task.task_report import TaskReport
 from preflight.text import escape_controls
 
@@ -196,7 +195,7 @@ class LoopReporter:
     def _visible_changes(self, result: ItemResult) -> list[Change]:
         if result.check is None:
             return self._ctx.hide_replaced_secrets(result.changes)
-        return changes_of_item(result.check, self._ctx)
+        return self._ctx.visible_changes(result.check)
 
     def _fail(self, index: int, exc: PreflightError, *, provisional: bool = False) -> None:
         if isinstance(exc, ReviewError) and exc.reason == Reason.NOT_APPROVED:

@@ -20,6 +20,7 @@ from preflight.engine.queries import read_action
 from preflight.module_support.builtin import Builtin, Category
 from preflight.module_support.by_runtime import EVERYWHERE, WINDOWS
 from preflight.modules import BUILTINS, reference_text
+from preflight.modules.file_writes.editor import EditParams
 from preflight.project.playbook.ansible import equivalents
 from preflight.templating.ansible_names import NAMES
 from preflight.templating.inputs import Input
@@ -62,10 +63,11 @@ def summary(module: str) -> str:
 
 
 def params_of(kind: type[msgspec.Struct]) -> list[Param]:
-    """Describe the fields of a params type, the required ones first."""
+    """Describe the fields of a params type, the required first, and those of every edit last."""
     info = types.type_info(kind)
     assert isinstance(info, types.StructType)
     descriptions = _field_descriptions(kind)
+    shared = EditParams.__struct_fields__ if issubclass(kind, EditParams) else ()
     return [
         Param(
             field.encode_name,
@@ -74,7 +76,7 @@ def params_of(kind: type[msgspec.Struct]) -> list[Param]:
             descriptions.get(field.name, ""),
             [param for nested in _structs_in(field.type) for param in params_of(nested)],
         )
-        for field in sorted(info.fields, key=lambda field: not field.required)
+        for field in sorted(info.fields, key=lambda each: (not each.required, each.name in shared))
     ]
 
 
