@@ -73,7 +73,8 @@ class DebArchive:
 
     def publish(self, name: str, version: str, **fields: str) -> None:
         """Publish a package with one file, one conffile and optional maintainer scripts."""
-        tree = self._folder / "build" / f"{name}-{version}"
+        architecture = fields.get("Architecture", "all")
+        tree = self._folder / "build" / f"{name}-{version}-{architecture}"
         payload = tree / str(self.content).lstrip("/")
         (tree / "DEBIAN").mkdir(parents=True)
         payload.mkdir(parents=True)
@@ -93,7 +94,7 @@ class DebArchive:
         control = "".join(f"{key}: {value}\n" for key, value in lines.items())
         (tree / "DEBIAN/control").write_text(control)
         (tree / "DEBIAN/conffiles").write_text(f"{self.content}/{name}.conf\n")
-        deb = self._repository / f"{name}_{version}_all.deb"
+        deb = self._repository / f"{name}_{version}_{architecture}.deb"
         subprocess.run(
             ["dpkg-deb", "--build", str(tree), str(deb)], check=True, capture_output=True
         )

@@ -196,6 +196,14 @@ async def _do_nothing(*_: object) -> None:
     pass
 
 
+class PackageTask(NamedTuple):
+    """What the check of a ``system_package`` task has found, for the tasks after it."""
+
+    wants: Mapping[str, bool]  # whether each of its packages is to be installed
+    is_builtin: bool  # it belongs to a built-in action
+    is_pending: bool  # it would install or upgrade a package, but this is a dry run
+
+
 class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     """A run's settings for its modules, and what a target's run offers to all of its tasks.
 
@@ -210,6 +218,8 @@ class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     mask_secrets: Callable[[str], str] | None = None
     planned_effects: Callable[[], Sequence[Effects]] = tuple  # of all tasks; it renders them
     neighbours: Neighbours = msgspec.field(default_factory=Neighbours)
+    # By target, and then by task and item, in the order of their first checks.
+    package_tasks: dict[str, dict[tuple[str, int], PackageTask]] = {}
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     gallery: Gallery | None = None  # keeps the latest picture of each screen
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted

@@ -11,9 +11,39 @@
 ```
 
 Give a task only one of `packages`, `src`, `remote_src` and `upgrade`. `autoremove` works with any
-of them, or alone. Unlike a plain `apt install`, the task does not install packages that are merely
-recommended. With apt, the task's result lists the packages that were left out, so that you can add
-any that you need.
+of them, or alone.
+
+A name means what it means to the package manager. For example, `libfoo` is the package for the
+machine's own architecture, even if `libfoo:i386` is installed.
+
+If a listed package was installed as a dependency, an apply marks it as manually installed, so that
+no later `autoremove` takes it. The mark is not a change: it triggers no handler, and needs no
+review.
+
+## Install recommended packages too
+
+Unlike a plain `apt install`, the task does not install packages that are merely recommended. With
+apt, the task's result lists the packages that were left out. Add those that you need to the task,
+or get them all with `{packages: [lightdm], recommends: true}`.
+
+## Upgrade packages that are kept back
+
+<!-- help: kept back -->
+
+`upgrade: true` keeps a package back if its new version conflicts with an installed package, and
+the run lists what was kept back. `upgrade: full` also installs these upgrades, and removes the
+packages that are in their way. Both keep back a package that is on hold, that needs a version which
+is not available, or that Ubuntu has released to only some machines so far.
+
+## Which packages a task refuses to remove
+
+An installation, an upgrade or a removal can take other packages with it. The task fails before it
+changes anything if it would lose a package that the playbook installs, or a manually installed
+package that no new package replaces. To let such a package go, list it with `ensure: absent`.
+
+For example, apt may remove `systemd-timesyncd` to install `chrony`, unless another task installs
+`systemd-timesyncd`. dnf only replaces a package that the new one declares obsolete, so list any
+other conflicting package as absent.
 
 ## Pin a package to a version
 
@@ -22,7 +52,8 @@ Automatic updates and other playbooks can still upgrade the package. To prevent 
 package: `{name: player, version: "2.4", hold: true}`.
 
 To move a held package to another version, just change `version`. The task installs that version,
-and the package stays on hold.
+and the package stays on hold, even if the task fails or is cancelled. If a power cut interrupts
+dpkg, the next `system_package` task restores the hold.
 
 ## Review which packages will change
 
@@ -79,17 +110,19 @@ from preflight.module_support.params import (
 )
 from preflight.module_support.script_output import NO_TOOL, error_summary, expect, fields
 from preflight.modules.packages.files import header_of, identify
-from preflight.modules.packages.playbook import pinned_packages, unwanted_packages, wanted_packages
+from preflight.modules.packages.guard import Removals, judge_removals
+from preflight.modules.packages.playbook import pinned_packages, record_task, spared_packages
 from preflight.modules.packages.scripts import (
     ERROR_PREFIXES,
     Transaction,
     change_script,
-    dependents_script,
     has_version,
+    mark_script,
     plan_script,
     query_script,
     upgrades_script,
 )
+from preflight.parsing.nested import as_dict, as_list
 from preflight.project.settings import Duration, parse_duration
 from preflight.transfers.content import content_at, put_content
 from preflight.warnings import NamedWarning, Warn
@@ -99,7 +132,7 @@ from preflight.warnings import NamedWarning, Warn
 # 2. _transaction turns the differences into a request for apt or dnf. _with_plan asks the package
 #    manager for its *plan*: all that it would do for that request, including dependencies.
 # 3. diff lists the requested changes and every planned removal, which a review has to approve. The
-#    other planned changes are only "implied".
+#    other planned changes are only "implied". packages/guard.py judges the removals.
 # 4. change runs the transaction, and allows it to remove only what the diff has listed.
 # The shell scripts are in packages/. A Change whose "after" is None is a removal.
 
@@ -141,9 +174,12 @@ class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     exact version is already installed. """
     remote_src: Path_ | None = None
     """Like `src`, but for a file on the target."""
-    upgrade: bool = False
-    """Upgrades all packages. apt adds new dependencies, but removes nothing and skips held
-    packages."""
+    upgrade: bool | Literal["full"] = False
+    """Upgrades all packages, except held ones. `true` adds new dependencies, and `full` also
+    removes conflicting packages."""
+    recommends: bool = False
+    """Also installs what the new packages recommend. It adds nothing for a package that is already
+    installed."""
     purge: bool = False
     """Also deletes the configuration of every package that is removed."""
     autoremove: bool = False
@@ -167,6 +203,11 @@ class PackageState(msgspec.Struct, frozen=True, kw_only=True):
     interrupted: bool  # dpkg was killed, and apt refuses to run
     broken: bool  # some package on the system is partly installed
     held: set[str] = set()  # the task's packages that apt refuses to change
+    architecture: str = ""  # apt's native one, which its plans leave out of names
+    real_names: dict[str, str] = {}  # what a plan calls each of the task's packages in the database
+    automatic: list[str] = []  # the real names of the wanted packages that came as dependencies
+    marking: str = ""  # what was done about those, for the message
+    kept_back: list[str] = []  # what ``upgrade`` leaves at an old version
     upgrades: dict[str, Change] = {}  # only queried for ``latest`` and ``upgrade``
     plan: list[Change] = []  # all that the package manager would do; only if something is due
     refreshed: bool = False  # the plan used a newer index than the system has
@@ -174,7 +215,7 @@ class PackageState(msgspec.Struct, frozen=True, kw_only=True):
     recommended: list[str] = []  # what the plan leaves out
     pinned: list[str] = []  # by any task; only looked up for ``latest`` and ``upgrade``
     spared: dict[str, str] = {}  # the versions of other tasks' packages that autoremove would take
-    dependents: list[str] = []  # installed manually, not listed, and lost with a listed package
+    removals: Removals = Removals()  # what the package manager knows about those in the plan
 
 
 class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
@@ -193,12 +234,19 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
 
     async def inspect(self, params: SystemPackageParams, ctx: TaskContext) -> PackageState:
         """Query and plan, and do so again with real names if a package turns out to be virtual."""
+        listed = {package.name: package.ensure != "absent" for package in params.entries}
         state = await _plan_for_playbook(params, await super().inspect(params, ctx), ctx)
         if providers := state.providers:
             params = _resolved(params, state)
             state = await _plan_for_playbook(params, await super().inspect(params, ctx), ctx)
-        dependents = await _manual_dependents(params, state, ctx)
-        return replace(state, providers=providers, dependents=dependents)
+        state = replace(state, providers=providers)
+        record_task(listed, state.plan, ctx)
+        # The mark is no part of the diff, which handlers and reviews follow, so it cannot wait for
+        # a change. A rollout's first check is all that an unchanged target gets.
+        is_apply = ctx.run.is_first_check or not ctx.dry_run
+        if state.automatic and is_apply and not self.diff(params, state).changes:
+            return await _mark_as_manual(state, ctx)
+        return state
 
     def title(self, params: SystemPackageParams) -> str:
         return ", ".join(package.name for package in params.entries) or "the system"
@@ -211,7 +259,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         """Return the script that queries the local database, without downloading anything."""
         return query_script([package.name for package in params.entries])
 
-    def parse(self, _params: SystemPackageParams, result: ExecResult) -> PackageState:
+    def parse(self, params: SystemPackageParams, result: ExecResult) -> PackageState:
         if result.exit_code == NO_TOOL:
             expect(result, "system_package needs apt or dnf")
         expect(result, "cannot read the package database", prefer=("dpkg-query: error", "error: "))
@@ -227,6 +275,12 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
                 versions.setdefault(name, []).append(version)
             elif status not in ("n ", "c "):  # not installed, or only its configuration remains
                 partial.add(name)
+        real_names = dict(re.findall(r"(?m)^means=(.*)\|(.*)$", result.text))
+        wanted = {each.name for each in params.entries if each.ensure != "absent"}
+        automatic = {real_names.get(name) for name in wanted & versions.keys()}
+        held = set(re.findall(r"(?m)^package=h..\|.*\|(.*)$", result.text))
+        dropped_holds = _values("held", result)
+        held.update(name for name, real in real_names.items() if real in dropped_holds)
         return PackageState(
             manager=values.get("manager", ""),
             versions=versions,
@@ -234,7 +288,10 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             configured=configured,
             interrupted="interrupted" in values,
             broken="broken" in values,
-            held=set(re.findall(r"(?m)^package=h..\|.*\|(.*)$", result.text)),
+            held=held,
+            architecture=values.get("architecture", ""),
+            real_names=real_names,
+            automatic=[name for name in _values("automatic", result) if name in automatic],
         )
 
     def diff(self, params: SystemPackageParams, state: PackageState) -> Diff:
@@ -254,6 +311,8 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             changes = [_REPAIR]
         elif state.interrupted or state.broken:
             implied.append(_REPAIR)
+        if not changes and state.kept_back:
+            return Diff(message=f"nothing to upgrade; kept back: {', '.join(state.kept_back)}")
         if not changes and params.upgrade:
             return Diff(message="all packages are up to date")
         if not changes and params.autoremove and not params.packages:
@@ -261,7 +320,10 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         if not changes:
             count = len(params.packages)
             noun = "package" if count == 1 else "packages"
-            return Diff(message=f"{count} {noun} in the desired state")
+            message = f"{count} {noun} in the desired state"
+            if state.automatic:
+                message += f"; an apply marks {', '.join(state.automatic)} as manually installed"
+            return Diff(message=f"{message}; {state.marking}" if state.marking else message)
         names = ", ".join(change.path for change in changes)
         message, facts = _with_left_out(f"would change {names}", state)
         return Diff(
@@ -274,17 +336,18 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         )
 
     def warnings(
-        self, params: SystemPackageParams, state: PackageState, _diff: Diff, _ctx: TaskContext
+        self, params: SystemPackageParams, state: PackageState, _diff: Diff, ctx: TaskContext
     ) -> list[NamedWarning]:
         params = _resolved(params, state)
         requested = _requested(params, state)
-        released = _transaction(params, state).release
+        transaction = _transaction(params, state)
         warnings = [
             Warn.PACKAGE_HELD.saying(
                 f"{change.path} is held, so apt will refuse this: give the package hold: false"
             )
             for change in requested
-            if change.path in state.held and change.path not in released
+            if change.path in state.held and change.path not in transaction.release
+            if state.real_names.get(change.path) not in transaction.still_held
         ]
         warnings += [
             Warn.CONFLICTING_TASKS.saying(
@@ -293,17 +356,10 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             for package in params.entries
             if package.ensure == "latest" and package.name in state.pinned
         ]
-        others = _side_effects(state.plan, requested)
-        names = ", ".join(state.dependents or [each.path for each in others if each.after is None])
-        if state.dependents or (names and not (params.autoremove or params.upgrade)):
-            warnings.append(
-                NamedWarning(
-                    Warn.OTHER_PACKAGES_REMOVED,
-                    f"this also removes {names}: list as absent what is meant to go",
-                    is_advisory=not state.dependents,
-                )
-            )
-        return warnings
+        if state.kept_back:
+            text = f"the upgrade keeps back {', '.join(state.kept_back)}"
+            ctx.mention(Warn.PACKAGES_KEPT_BACK.saying(f"{text}: see 'preflight help kept back'"))
+        return warnings + _guard(params, state, ctx)
 
     def unmet(self, params: SystemPackageParams, state: PackageState) -> list[Change]:
         """Return the remaining differences. Only the task's own packages are verified."""
@@ -314,6 +370,11 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
     ) -> Applied[PackageState]:
         """Commit the transaction. The package index is refreshed only if that is necessary."""
         params = _resolved(params, state)
+        # The plan may be newer than the one that the check has judged.
+        for warning in _guard(params, state, ctx):
+            if not warning.is_advisory and ctx.run.warning_gate.policy.is_error(warning.name):
+                ctx.warn(warning)
+                ctx.raise_if_refused()
         transaction, repair = _transaction(params, state), state.interrupted or state.broken
         upgrade = [name for name in transaction.upgrade if name in state.upgrades]
         transaction = replace(transaction, upgrade=upgrade)
@@ -338,6 +399,8 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         )
         if new_state is not None:
             new_state = replace(new_state, providers=state.providers, pinned=state.pinned)
+        if new_state is not None and new_state.automatic:
+            new_state = await _mark_as_manual(new_state, ctx)
         if new_state is not None and transaction.newest:
             new_state = await _with_upgrades(params, new_state, ctx)
         summary: list[str] = []
@@ -351,6 +414,8 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         if others := [name for name in removals if name not in (*names, *unqualified)]:
             summary.append(f"removed {', '.join(others)}")
         summary += [f"{change.path}: {change.after}" for change in _hold_changes(params, state)]
+        if new_state is not None and new_state.marking:
+            summary.append(new_state.marking)
         message, facts = _with_left_out("; ".join(summary), state)
         return Applied(state=new_state, message=message, message_facts=facts)
 
@@ -370,6 +435,30 @@ def _with_left_out(message: str, state: PackageState) -> tuple[str, MessageFacts
         return message, NO_FACTS
     names = truncate(", ".join(state.recommended), 120)
     return f"{message}; recommended, but left out: {names}", MessageFacts(left_out=names)
+
+
+def _guard(
+    params: SystemPackageParams, state: PackageState, ctx: TaskContext
+) -> list[NamedWarning]:
+    """Return the warnings about the packages that the plan removes although the task keeps them."""
+    own = {
+        state.real_names.get(package.name, package.name): package.ensure != "absent"
+        for package in params.entries
+    }
+    expects_removals = bool(params.autoremove or params.upgrade)
+    return judge_removals(
+        state.plan, state.removals, own, state.architecture, ctx, are_expected=expects_removals
+    )
+
+
+async def _mark_as_manual(state: PackageState, ctx: TaskContext) -> PackageState:
+    """Mark the automatic packages. A failure, as on a read-only disk, is left to the next apply."""
+    result = await ctx.exec(mark_script(state.manager, state.automatic))
+    marks = f"{', '.join(state.automatic)} as manually installed"
+    marking = f"marked {marks}"
+    if result.exit_code:
+        marking = f"cannot mark {marks}: {error_summary(result, prefer=ERROR_PREFIXES)}"
+    return replace(state, automatic=[], marking=marking)
 
 
 def _hold_changes(params: SystemPackageParams, state: PackageState) -> list[Change]:
@@ -397,13 +486,13 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
     remove: list[str] = []
     upgrade: list[str] = []
     keep: dict[str, str] = {}  # the versions of the packages that autoremove must leave
-    held_again: list[str] = []  # held packages that are released only for the change
+    still_held: list[str] = []  # held packages that may change
     release: list[str] = []
     hold: list[str] = []
 
     without_upgrades = replace(state, upgrades={})  # a newer version goes in upgrade, not install
     # Each package gets two separate decisions: what happens to it, and what happens to its hold.
-    # For example, a held package with a new version is in `install` and in `held_again`.
+    # For example, a held package with a new version is in `install` and in `still_held`.
     for package in params.entries:
         name = package.name
         differs = bool(_compare(package, params, without_upgrades))
@@ -424,7 +513,7 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
         elif package.hold is False:
             release.append(name)
         elif differs and (package.hold or _version(package)):
-            held_again.append(name)
+            still_held.append(state.real_names.get(name, name))
 
     file = ""
     if params.remote_src and (install or remove):
@@ -436,10 +525,13 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
         upgrade=upgrade,
         keep=keep | state.spared,
         frozen=state.pinned if params.upgrade else [],
-        release=held_again + release,
-        hold=held_again + hold,
-        newest=params.upgrade or any(package.ensure == "latest" for package in params.entries),
-        upgrade_all=params.upgrade,
+        release=release,
+        hold=hold,
+        still_held=still_held,
+        newest=bool(params.upgrade) or any(each.ensure == "latest" for each in params.entries),
+        upgrade_all=bool(params.upgrade),
+        full=params.upgrade == "full",
+        recommends=params.recommends,
         purge=params.purge,
         autoremove=params.autoremove,
         file=file,
@@ -463,31 +555,12 @@ async def _plan_for_playbook(
     removed = {each.path: each.before for each in planned.plan if each.before and not each.after}
     if not (params.autoremove and removed):
         return planned
-    wanted = wanted_packages(ctx).difference(transaction.remove)
+    wanted = spared_packages(state.architecture, ctx).difference(transaction.remove)
     if not (spared := {name: old for name, old in removed.items() if name in wanted}):
         return planned
     sparing = await _with_plan(params, replace(state, spared=spared), ctx)
     is_impossible = not sparing.plan and (transaction.install or transaction.remove)
     return planned if is_impossible else sparing
-
-
-async def _manual_dependents(
-    params: SystemPackageParams, state: PackageState, ctx: TaskContext
-) -> list[str]:
-    """Return the manually installed packages that the task's removals take with them, unasked."""
-    transaction = _transaction(params, state)
-    others = _side_effects(state.plan, _requested(params, state))
-    lost = {change.path for change in others if change.after is None}
-    if not (lost and transaction.remove) or ctx.builtin_inputs is not None:
-        return []
-    if not (lost := lost - unwanted_packages(ctx)):
-        return []
-    removal = replace(transaction, install={}, upgrade=[], newest=False, file="")
-    result = await ctx.exec(dependents_script(removal))
-    expect(result, "cannot list the manually installed packages", prefer=ERROR_PREFIXES)
-    # What the removals alone would leave in place is replaced by a package that the task installs.
-    lost &= {change.path for change in _listed("plan", result)}
-    return sorted(lost.intersection(re.findall(r"(?m)^manual=(.*)", result.text)))
 
 
 async def _with_plan(
@@ -504,9 +577,10 @@ async def _with_plan(
         result = await ctx.exec(plan_script(transaction))
     if result.exit_code and params.upgrade and (state.interrupted or state.broken):
         return state  # apt may be unable to plan before the repair
-    expect(result, "cannot check for upgrades", prefer=ERROR_PREFIXES)
+    problem = "cannot check for upgrades" if transaction.newest else "cannot plan the change"
+    expect(result, problem, prefer=ERROR_PREFIXES)
     values = fields(result.text)
-    for source in re.findall(r"(?m)^unread_source=(.*)", result.text):
+    for source in _values("unread_source", result):
         ctx.warn(
             Warn.PACKAGE_SOURCE_UNREADABLE.saying(
                 f"the source {source} is ignored, as apt cannot read it: see apt-get update"
@@ -529,7 +603,13 @@ async def _with_plan(
             for name, provider in re.findall(r"(?m)^provider=(.*)\|(.+)$", result.text)
             if transaction.install.get(name) == ""
         },
-        recommended=re.findall(r"(?m)^recommended=(.*)", result.text),
+        recommended=_values("recommended", result),
+        kept_back=_values("kept_back", result),
+        removals=Removals(
+            manual=frozenset(_values("manual", result)),
+            replaced=frozenset(_values("replaced", result)),
+            renamed=frozenset(_values("renamed", result)),
+        ),
     )
 
 
@@ -540,6 +620,11 @@ async def _with_upgrades(
     result = await ctx.exec(upgrades_script(_transaction(params, state)))
     expect(result, "cannot check for upgrades", prefer=ERROR_PREFIXES)
     return replace(state, upgrades={change.path: change for change in _listed("upgrade", result)})
+
+
+def _values(key: str, result: ExecResult) -> list[str]:
+    """Return the values of the lines ``KEY=value`` in the output of a script."""
+    return re.findall(rf"(?m)^{key}=(.*)", result.text)
 
 
 def _listed(key: str, result: ExecResult) -> list[Change]:
@@ -627,7 +712,13 @@ def _purge(name: str) -> Change:
 def _effects(args: Args) -> Effects:
     touches = configured_by("/etc/apt", "/etc/dnf", "/etc/yum.repos.d")
     touches += on_path("reads", args.get("remote_src"))
-    claims = claims_on_each(args, "packages", "package", "name", "version hold")
+    entries = [
+        {**as_dict(entry), "ensure": "present"}
+        if as_dict(entry).get("ensure") == "latest"
+        else entry
+        for entry in as_list(args.get("packages"))
+    ]
+    claims = claims_on_each({"packages": entries}, "packages", "package", "name", "version hold")
     return Effects(touches, reach="installation", claims=claims)
 
 
@@ -657,12 +748,13 @@ BUILTIN = Builtin(
         "for the name '*', write `upgrade: true` instead",
         "state=absent state=removed": "write 'packages: [{name: mpv, ensure: absent}]'"
         + _FOR_A_LIST,
-        "upgrade=safe upgrade=dist upgrade=full": "write `upgrade: true`, which is like safe",
+        "upgrade=safe": "write `upgrade: true`",
+        "upgrade=dist": "write `upgrade: full`",
         "deb": "write 'remote_src' for a file on the target, or 'src' for one on the controller; "
         "for a URL, use 'download' first",
-        "install_recommends": "remove it: recommended packages are always left out; to get them, "
-        "see 'preflight help recommended packages'",
-        "install_recommends=false": "remove it: recommended packages are always left out",
+        "install_recommends install-recommends install_weak_deps": "write `recommends: true`",
+        "install_recommends=false install-recommends=false install_weak_deps=false": "remove it: "
+        "recommended packages are left out by default",
         "update_cache update-cache cache_valid_time": "leave it out, or delete the task if it does "
         "nothing else: the index is updated when that is necessary",
     },

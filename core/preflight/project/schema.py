@@ -312,6 +312,8 @@ def _explain(
                 yield Violation(path, f"the key {name!r} is missing")
         case "enum":
             allowed = [str(entry) for entry in cast("list[object]", error.validator_value)]
+            if error.parent and {"type": "boolean"} in as_list(error.parent.validator_value):
+                allowed = ["true", "false", *allowed]
             hint = did_you_mean(str(instance), allowed)
             expected = ", ".join(allowed)
             yield Violation(

@@ -1073,11 +1073,13 @@ class Warn(WarningName):
     """
 
     OTHER_PACKAGES_REMOVED = Declared("other_packages_removed", Default.GUARD, Topic.SYSTEM)
-    """Removing a package with `system_package` would also remove a manually installed package that
-    the playbook does not list. You get only a warning for a package that was installed
-    automatically, that a new package replaces, or that a built-in action removes.
+    """A `system_package` task would [also remove a
+    package](modules/system_package.md#which-packages-a-task-refuses-to-remove) that the playbook
+    installs, or a manually installed package that no new package replaces. For any other package
+    you get only a warning. A dry run also only warns if an earlier task has packages to install.
 
-    **Fix:** If those packages should go, list them with `ensure: absent`.
+    **Fix:** If those packages should go, list them with `ensure: absent`. Otherwise, leave out the
+    package or the upgrade that conflicts with them.
     """
 
     OUTBOUND_LOCAL_PORTS = Declared("outbound_local_ports", Default.ERROR, Topic.SYSTEM)
@@ -1114,6 +1116,14 @@ class Warn(WarningName):
     """apt cannot read one of its sources, so it finds no packages or updates from that source.
 
     **Fix:** Run `apt-get update` on the machine to see the cause, and correct or remove the source.
+    """
+
+    PACKAGES_KEPT_BACK = Declared("packages_kept_back", Default.WARN, Topic.SYSTEM)
+    """An `upgrade` of `system_package` [leaves some packages at their old
+    version](modules/system_package.md#upgrade-packages-that-are-kept-back). This can be correct, as
+    for a held package, so preflight prints a plain line instead of a warning.
+
+    **Fix:** If the new versions conflict with installed packages, write `upgrade: full`.
     """
 
     PASSWORD_NOT_COMPARED = Declared("password_not_compared", Default.WARN, Topic.SYSTEM)

@@ -33,8 +33,18 @@ watch() {
     fi
   done
 }
-pins=${frozen:+--setopt=best=False}
+recommending=--setopt=install_weak_deps=${recommends:-False}
+pins=
 for name in $frozen; do pins="$pins --exclude=$name"; done
+# Like apt, an upgrade of all packages keeps back what it cannot install, instead of failing.
+upgrade() {
+  run=$1
+  set -- ${upgrade_all:+--setopt=best=False} upgrade ${full:+--allowerasing} $upgraded
+  if [ -n "$full" ] && simulate $pins $recommending upgrade --best --allowerasing >/dev/null 2>&1
+  then set -- upgrade --best --allowerasing
+  fi
+  "$run" $pins $recommending "$@"
+}
 # Passes each step of the task to a command. Unused packages go first, while the plan still holds.
 steps() {
   run=$1
@@ -45,8 +55,8 @@ steps() {
     "$run" $keep --setopt=clean_requirements_on_remove="${autoremove:-False}" remove $removed ||
     return
   [ -z "$autoremove" ] || "$run" $keep autoremove || return
-  [ "$#" -eq 0 ] || "$run" --setopt=install_weak_deps=False install $erasing "$@" || return
-  [ -z "$upgrade_all$upgraded" ] || "$run" $pins --setopt=install_weak_deps=False upgrade $upgraded
+  [ "$#" -eq 0 ] || "$run" $recommending install $erasing "$@" || return
+  [ -z "$upgrade_all$upgraded" ] || upgrade "$run"
 }
 # dnf shows a transaction only as a table, and fails when it is told not to proceed.
 simulate() {
@@ -58,7 +68,7 @@ simulate() {
     action !~ /^(Installing|Upgrading|Downgrading|Removing)/ { next }
     $1 == "replacing" {
       if (NF > 3) version = $4; else { version = $3; sub(/\.[^.]*$/, "", $2) }
-      if ($2 != name) print "remove", $2, version
+      if ($2 != name) print "replace", $2, version
       next
     }
     /^ [^ ]/ { row = "" }
@@ -71,6 +81,7 @@ simulate() {
   ' "$work/table" | while read -r action name version; do
     version=${version#0:}
     case $action in
+      replace) echo "plan=$name|$version|"; echo "replaced=$name" ;;
       remove) echo "plan=$name|$version|" ;;
       add) echo "plan=$name||$version" ;;
       swap) echo "plan=$name|$(installed_version "$name")|$version" ;;
@@ -83,19 +94,25 @@ installed_version() { rpm -q --qf '%{EVR}\n' -- "$1" | tail -n 1; }
 INSPECT = r"""
 refresh() { command dnf -q --refresh makecache </dev/null >&2; }
 upgrades() {
-  if [ -n "$pins" ]; then  # only a plan knows what else a pin keeps back
-    simulate $pins --setopt=install_weak_deps=False upgrade >"$work/plan" || return 1
-    awk '!/[|]$/ && sub(/^plan=/, "upgrade=")' "$work/plan"
-    return
-  fi
   list=$(command dnf -q repoquery --upgrades --latest-limit=1 --qf '%{name} %{evr}\n' "$@") ||
     return 1
+  [ -z "$upgrade_all" ] || [ -z "$list" ] || upgrade simulate >"$work/plan" || return 1
+  [ -z "$pins" ] || [ -z "$list" ] || awk '!/[|]$/ && sub(/^plan=/, "upgrade=")' "$work/plan"
   printf '%s\n' "$list" | while read -r name new; do
-    [ -z "$new" ] || echo "upgrade=$name|$(installed_version "$name")|$new"
+    case " $frozen " in *" $name "*) continue ;; esac
+    if [ -z "$new" ]; then continue
+    elif [ -n "$upgrade_all" ] && ! is_planned "$name"; then echo "kept_back=$name"
+    elif [ -z "$pins" ]; then echo "upgrade=$name|$(installed_version "$name")|$new"
+    fi
   done
 }
 manually_installed() {
   command dnf -q --disablerepo='*' repoquery --userinstalled --qf '%{name}\n'
+}
+replacements() {
+  for name in $(awk 'sub(/^replaced=/, "")' "$work/preview"); do
+    command dnf -q repoquery --qf '%{name}\n' --whatprovides "$name" | renamed "$name"
+  done
 }
 is_planned() { grep -q -F -e "plan=$1|" "$work/plan"; }
 provider_of() {
@@ -115,6 +132,11 @@ preview() {
     if provider=$(provider_of "$name"); then echo "provider=$name|${provider%% *}"; fi
   done
 }
+"""
+
+MARK = r"""
+set -- -q -y --disablerepo='*' --setopt=exit_on_lock=True mark install "$@"
+dnf "$@" 2>/dev/null || { shift 6; dnf -q -y --disablerepo='*' mark user "$@"; }  # dnf 4, or dnf5
 """
 
 CHANGE = r"""

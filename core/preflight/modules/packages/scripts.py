@@ -5,15 +5,18 @@ downloads apt's index into a temporary folder, and dnf's index into dnf's cache.
 
 Each script except the query starts with ``_preamble``, which lists the shared shell variables. A
 *backend* (``apt.py`` or ``dnf.py``) must define the Python functions ``spec(name, version)`` and
-``has_version(installed, requested)``, and three pieces of shell code:
+``has_version(installed, requested)``, and four pieces of shell code:
 
-- ``FUNCTIONS`` ends the preamble, and has whatever the other two share. All three may use ``$work``
+- ``FUNCTIONS`` ends the preamble, and has whatever the next two share. All three may use ``$work``
   (a temporary folder), ``$fresh`` (initially empty, for the backend to set once it has refreshed
   the index), and ``attempt`` and ``lock_timed_out`` from ``_COMMON``.
 - ``INSPECT`` defines three functions for ``_PLAN``, which must change no package, and fail with a
   non-zero status. ``refresh`` downloads the index. ``upgrades NAME...`` prints ``upgrade=`` lines,
   for all packages if it gets no name. ``preview PACKAGE...`` prints ``plan=`` lines.
-  It also defines ``manually_installed``, which prints one name on each line.
+  Two more run if the plan, in ``$work/preview``, has removals. ``manually_installed`` prints one
+  name on each line. ``replacements PACKAGE...`` prints the ``replaced=`` and ``renamed=`` lines
+  that ``preview`` has not printed.
+- ``MARK`` marks its arguments as manually installed. It runs without the preamble.
 - ``CHANGE`` runs in a subshell, whose exit status is the result. Before it commits a transaction,
   it must write the ``plan=`` lines to ``$work/plan``, and stop unless ``approve`` succeeds.
   ``change_script`` also gives it ``$needs_repair``, ``$refresh`` and ``$file_package`` (the name of
@@ -32,41 +35,72 @@ from preflight.modules.packages import apt, dnf
 
 _BACKENDS = {"apt": apt, "dnf": dnf}
 
-# Prints "package=STATUS|VERSION|NAME" for each argument in the database, with dpkg's status codes.
+_DPKG_FILES = """
+database=${DPKG_ADMINDIR:-/var/lib/dpkg}
+noted_holds=$database/preflight-holds
+"""
+
+# For each argument in the database, prints "package=STATUS|VERSION|NAME" with dpkg's status codes,
+# and "means=NAME|REAL" with the name that a plan has for it. "automatic=REAL" is a package that was
+# installed as a dependency, and "held=REAL" is one whose hold has yet to be restored.
 _QUERY = r"""
 if command -v apt-get >/dev/null 2>&1 && command -v dpkg-query >/dev/null 2>&1; then manager=apt
 elif command -v dnf >/dev/null 2>&1 && command -v rpm >/dev/null 2>&1; then manager=dnf
 else echo "apt-get or dnf" >&2; exit 124
 fi
 echo "manager=$manager"
-database=${DPKG_ADMINDIR:-/var/lib/dpkg}
 is_held() { [ -e "$1" ] && grep -qs ":$(stat -c %i "$1") " /proc/locks; }
 # Unfinished work is normal while a package manager is running.
 report() { is_held "$database/lock" || is_held "$database/lock-frontend" || echo "$1=yes"; }
 if [ "$manager" = apt ]; then
   for journal in "$database"/updates/[0-9]*; do [ -e "$journal" ] && report interrupted; break; done
   grep -qsE '^Status: .* (reinstreq|half-|unpacked)' "$database/status" && report broken
+  [ ! -e "$noted_holds" ] || { report interrupted; sed 's/^/held=/; s/ hold$//' "$noted_holds"; }
 fi
 unreadable() { printf '%s\n' "$output" >&2; exit 1; }
 ask_dpkg() {
-  format='package=${db:Status-Abbrev}|${Version}|'"$1"'\n'
-  shift
-  { output=$(dpkg-query -W -f "$format" -- "$@" 2>&1 >&3); } 3>&1
+  native=$(dpkg --print-architecture)
+  echo "architecture=$native"
+  format='row|${db:Status-Abbrev}|${Version}|${Package}|${Architecture}\n'
+  output=$(dpkg-query -W -f "$format" -- $plain_names 2>&1)
   [ $? -le 1 ] || unreadable  # 1 is for an unknown package
+  printf '%s\n' "$output" | while IFS='|' read -r row status version package architecture; do
+    [ "$row" = row ] || continue
+    real=$package:$architecture
+    case $architecture in all|"$native"|'') real=$package ;; esac
+    for pair in $spellings; do
+      case ${pair#*=} in
+        "$package:$native"|"$package:all"|"$package:native") [ "$real" = "$package" ] ;;
+        # A plain name means a foreign package only if apt knows no native one.
+        "$package"|"$package:any") [ "$real" = "$package" ] ||
+          apt-cache policy -- "$package" | grep -q -x -F -e "$real:" ;;
+        *) [ "${pair#*=}" = "$real" ] ;;
+      esac || continue
+      echo "package=$status|$version|${pair%=*}"
+      echo "means=${pair%=*}|$real"
+    done
+  done
+  # apt-mark reads the whole index, so only ask it about packages for which it has a mark.
+  eval "$(apt-config shell marks Dir::State::extended_states/f)"
+  marked=$(grep -s -x -F -e "$(printf 'Package: %s\n' $plain_names)" "$marks")
+  [ -z "$marked" ] || apt-mark showauto 2>/dev/null | grep -F -e "$(printf '%s\n' $plain_names)" |
+    sed 's/^/automatic=/'
 }
-together=
-for name; do
-  if [ "$manager" = apt ]; then
-    # Each query reads the whole database. Only a name that dpkg would spell otherwise gets its own.
-    case $name in *[[:upper:]:]*) ask_dpkg "$name" "$name" ;; *) together="$together $name" ;; esac
-  else
-    format='package=ii |%{EPOCH}:%{VERSION}-%{RELEASE}.%{ARCH}|'"$name"'\n'
+ask_rpm() {
+  for name; do
+    format='package=ii |%{EPOCH}:%{VERSION}-%{RELEASE}.%{ARCH}|'"$name\nmeans=$name"'|%{NAME}\n'
     # rpm also says "not installed" after it has failed to open its database.
     output=$(rpm -q --qf "$format" -- "$name" 2>&1) || case $output in *error:*) unreadable ;; esac
     printf '%s\n' "$output"
-  fi
-done
-[ -z "$together" ] || ask_dpkg '${Package}' $together
+  done
+  dnf -q --assumeno --disablerepo='*' --setopt=exit_on_lock=True repoquery --installed \
+    --qf '%{name} %{reason}\n' "$@" </dev/null 2>/dev/null |
+    awk '/ .*[Dd]ependency$/ { print "automatic=" $1 }'
+}
+if [ "$#" -eq 0 ]; then :
+elif [ "$manager" = apt ]; then ask_dpkg
+else ask_rpm "$@"
+fi
 exit 0
 """
 
@@ -103,26 +137,42 @@ attempt() {
 # Prints "upgrade=NAME|OLD|NEW" for each newer version, and "plan=NAME|OLD|NEW" for each package
 # that the transaction would touch. A plan that cannot be made is left for the change to report.
 # "provider=NAME|REAL" resolves a virtual package, and "recommended=NAME" is one that is left out.
+# "kept_back=NAME" is one that an upgrade of all packages skips. A planned removal may also have the
+# lines "manual=NAME", "replaced=NAME" and "renamed=NAME": see ``guard.Removals``.
 _PLAN = r"""
+# Reads the packages that provide the name $1.
+renamed() {
+  while read -r provider _; do
+    awk -F '[=|]' -v old="$1" -v new="$provider" '
+      $1 == "plan" && $2 == new && $4 != "" { print "renamed=" old }' "$work/preview"
+  done
+}
 [ -z "$newest" ] || refresh || exit 1
 if [ -n "$upgrade_all$upgraded" ]; then
   upgrades $upgraded >"$work/upgrades" || exit 1
   cat "$work/upgrades"
-  [ -s "$work/upgrades" ] || [ -n "$removed$autoremove$missing" ] || exit 0
+  grep -q '^upgrade=' "$work/upgrades" || [ -n "$removed$autoremove$missing" ] || exit 0
 fi
 if [ -n "$header" ]; then
   cat >"$work/$header" || exit 1
   set -- "$work/$header"
 fi
-preview "$@" || echo unplanned=yes
+preview "$@" >"$work/preview" || echo unplanned=yes
+cat "$work/preview"
+grep -q '^plan=.*[^|]|$' "$work/preview" || exit 0
+manually_installed >"$work/manual" || exit 1
+awk -F '[=|]' 'NR == FNR { if ($1 == "plan" && $4 == "") goes[$2]; next }
+  $0 in goes { print "manual=" $0 }' "$work/preview" "$work/manual"
+replacements "$@"
+exit 0  # if that has failed, no package counts as replaced
 """
 
 # The index may have changed since the plan was shown, so each transaction is planned again.
 _APPROVE = r"""
 approve() {
   unexpected=
-  while IFS='=|' read -r _ name _ new; do
-    [ -z "$new" ] || continue
+  while IFS='=|' read -r key name _ new; do
+    [ "$key" = plan ] && [ -z "$new" ] || continue
     case " $removable " in *" $name "*) ;; *) unexpected="$unexpected $name" ;; esac
   done <"$work/plan"
   [ -z "$unexpected" ] && return
@@ -144,8 +194,9 @@ class Transaction(msgspec.Struct, frozen=True, kw_only=True):
     ``install`` maps names to versions, which may be empty. If ``file`` is set, it provides the only
     package. ``upgrade`` names the installed packages that need their newest version, and ``keep``
     maps those that ``autoremove`` must spare to their versions. ``newest`` requires a current
-    index. ``upgrade_all`` skips the ``frozen`` packages. The holds of ``release`` are lifted before
-    the change, and those of ``hold`` are set after it.
+    index. ``upgrade_all`` skips the ``frozen`` packages, and may remove packages if it is ``full``.
+    The holds of ``release`` are lifted before the change, and those of ``hold`` are set after it.
+    The packages in ``still_held`` may change although they are held.
     """
 
     manager: str
@@ -156,8 +207,11 @@ class Transaction(msgspec.Struct, frozen=True, kw_only=True):
     frozen: Sequence[str]
     release: Sequence[str]
     hold: Sequence[str]
+    still_held: Sequence[str]
     newest: bool
     upgrade_all: bool
+    full: bool
+    recommends: bool
     purge: bool
     autoremove: bool
     file: str
@@ -171,7 +225,16 @@ class Transaction(msgspec.Struct, frozen=True, kw_only=True):
 
 def query_script(names: Sequence[str]) -> str:
     """Return the script that detects the package manager and prints the state of ``names``."""
-    return f"{NEED}set -- {shlex.join(names)}\n{_QUERY}"
+    variables = assign(
+        plain_names=" ".join(sorted({name.lower().partition(":")[0] for name in names})),
+        spellings=" ".join(f"{name}={name.lower()}" for name in names),
+    )
+    return f"{NEED}{variables}set -- {shlex.join(names)}{_DPKG_FILES}{_QUERY}"
+
+
+def mark_script(manager: str, names: Sequence[str]) -> str:
+    """Return the script that marks installed packages as manually installed."""
+    return f"{NEED}set -- {shlex.join(names)}\n{_BACKENDS[manager].MARK}"
 
 
 def plan_script(transaction: Transaction, *, header: str = "") -> str:
@@ -186,14 +249,6 @@ def plan_script(transaction: Transaction, *, header: str = "") -> str:
 def upgrades_script(transaction: Transaction) -> str:
     """Return the script that lists upgrades without refreshing the index."""
     return f"{_preamble(transaction)}{_BACKENDS[transaction.manager].INSPECT}upgrades $upgraded"
-
-
-def dependents_script(removal: Transaction) -> str:
-    """Return the script that plans a removal, and lists the manually installed packages."""
-    functions = _preamble(removal) + _BACKENDS[removal.manager].INSPECT
-    return f"""{functions}preview 2>/dev/null
-manually_installed >"$work/manual" && awk '{{ print "manual=" $0 }}' "$work/manual"
-"""
 
 
 def change_script(
@@ -233,6 +288,8 @@ def _preamble(transaction: Transaction) -> str:
     ===============  ================  =============================================================
     ``newest``       ``_PLAN``, apt    flag: refresh the index first
     ``upgrade_all``  all               flag: upgrade every package that is not frozen
+    ``full``         apt, dnf          flag: that upgrade may remove packages
+    ``recommends``   apt, dnf          flag: install recommended packages too
     ``upgraded``     ``_PLAN``, dnf    the names to upgrade
     ``removed``      all               the names to remove
     ``kept``         apt, dnf          the packages that ``autoremove`` must spare; see below
@@ -240,6 +297,7 @@ def _preamble(transaction: Transaction) -> str:
     ``frozen``       apt, dnf          the names that an upgrade must leave at their version
     ``released``     apt               the names to unhold before the change
     ``held``         apt               the names to hold after a successful change
+    ``still_held``   apt               the held names that may change, and keep their hold
     ``downgrades``   apt, dnf          allows the requested versions to be older; see below
     ``purge``        apt               flag: remove configuration files too
     ``autoremove``   all               flag: remove unused packages; dnf passes it on as a boolean
@@ -271,6 +329,8 @@ def _preamble(transaction: Transaction) -> str:
     variables = assign(
         newest=transaction.newest,
         upgrade_all=transaction.upgrade_all,
+        full=transaction.full,
+        recommends=transaction.recommends,
         upgraded=" ".join(transaction.upgrade),
         removed=" ".join(transaction.remove),
         kept=" ".join(kept),
@@ -278,9 +338,11 @@ def _preamble(transaction: Transaction) -> str:
         frozen=" ".join(transaction.frozen),
         released=" ".join(transaction.release),
         held=" ".join(transaction.hold),
+        still_held=" ".join(transaction.still_held),
         downgrades=pinned,
         purge=transaction.purge,
         autoremove=transaction.autoremove,
         lock_s=transaction.lock_s,
     )
-    return f"{NEED}{variables}set -- {shlex.join(requested)}{CLOCK}{_COMMON}{backend.FUNCTIONS}"
+    shared = f"{CLOCK}{_DPKG_FILES}{_COMMON}{backend.FUNCTIONS}"
+    return f"{NEED}{variables}set -- {shlex.join(requested)}{shared}"

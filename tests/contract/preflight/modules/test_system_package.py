@@ -5,12 +5,13 @@ from __future__ import annotations
 import asyncio
 import fcntl
 import os
+import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-from preflight.errors import ModuleError, Reason
+from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.modules.packages.scripts import query_script
 from tests.support.deb_archive import DebArchive, apt_skip_reason
 from tests.support.modules import Workbench
@@ -47,10 +48,10 @@ async def test_plain_names_share_one_query(bench, archive, tmp_path):
     counter = f'dpkg-query() {{ echo >>{tmp_path}/queries; command dpkg-query "$@"; }}\n'
     script = counter + query_script(["pfone", "unknown", "pftwo", "pfone:all"])
     found = await bench.target.exec('bash -c "$SCRIPT"', env={"SCRIPT": script})
-    assert sorted(found.text.splitlines()[1:]) == [
+    assert sorted(line for line in found.text.splitlines() if line.startswith("package=")) == [
         f"package=ii |1.0|{name}" for name in ("pfone", "pfone:all", "pftwo")
     ]
-    assert (tmp_path / "queries").read_text() == "\n" * 2
+    assert (tmp_path / "queries").read_text() == "\n"
 
 
 async def test_an_empty_list_changes_nothing_unless_there_is_other_work(bench, archive):
@@ -108,6 +109,7 @@ async def test_purge_deletes_the_configuration_even_after_a_removal(bench, archi
     await bench.apply("system_package", packages=["pfone", "pfapp"])
     await bench.apply("system_package", packages=packages("pfone", ensure="absent"))
     unwanted = packages("pfone", "pftwo", ensure="absent")
+    bench.change_context(ignored_warnings={"other_packages_removed"})
     result = await bench.converge("system_package", packages=unwanted, purge=True)
     assert [change.path for change in result.changes] == [
         *("pfone (configuration)", "pftwo", "pftwo (configuration)"),
@@ -361,6 +363,65 @@ async def test_repairs_dpkg_after_a_cancel(bench, archive, script, name, ensure)
     assert not list((archive.admin / "updates").glob("[0-9]*"))
 
 
+@pytest.mark.parametrize("ending", ["cancel", "crash"])
+async def test_hold_outlasts_an_interrupted_dpkg(bench, archive, ending):
+    marker = archive.content.parent / "paused"
+    # This kills the shell that would restore the hold, and all that it has started.
+    stop = "kill -s KILL 0" if ending == "crash" else "echo script paused; sleep 600"
+    archive.publish("pfone", "1.0")
+    archive.publish("pfone", "2.0", postinst=f"[ -e {marker} ] || {{ touch {marker}; {stop}; }}")
+    await bench.apply("system_package", packages=packages("pfone", version="1.0", hold=True))
+    change = bench.apply("system_package", packages=packages("pfone", version="2.0"))
+    if ending == "crash":
+        with pytest.raises(PreflightError):
+            await change
+    else:
+        async with asyncio.TaskGroup() as group:
+            task = group.create_task(change)
+            await bench.wait_for_line("script paused")
+            task.cancel()
+        assert archive.states() == {"pfone": "hF 2.0"}
+    await bench.converge("system_package", packages=packages("pfnone", ensure="absent"))
+    assert archive.states() == {"pfone": "hi 2.0"}
+
+
+async def test_new_version_of_a_held_package_changes_no_other_held_one(bench, archive):
+    for version in ("1.0", "2.0"):
+        archive.publish("pfone", version)
+        archive.publish("pftwo", version)
+    held = packages("pfone", "pftwo", version="1.0", hold=True)
+    await bench.apply("system_package", packages=held)
+    both = [*packages("pfone", version="2.0"), *packages("pftwo", ensure="latest")]
+    with pytest.raises(ModuleError, match="give pftwo hold: false"):
+        await bench.apply("system_package", packages=both)
+    assert archive.states() == {"pfone": "hi 1.0", "pftwo": "hi 1.0"}
+
+
+@pytest.mark.tier("full")
+async def test_name_without_an_architecture_means_what_it_means_to_apt(bench, archive):
+    native = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+    subprocess.run(["dpkg", "--add-architecture", "s390x"], check=True)
+    for architecture in (native, "s390x"):
+        archive.publish("pflib", "1.0", Architecture=architecture, **{"Multi-Arch": "same"})
+    archive.publish("pfforeign", "1.0", Architecture="s390x")
+    archive.publish("pfall", "1.0")
+    await bench.converge("system_package", packages=["pflib:s390x", "pfforeign", f"pfall:{native}"])
+    check = await bench.check("system_package", packages=packages("pflib", ensure="absent"))
+    assert not check.needs_change
+    await bench.converge("system_package", packages=["pflib"])
+    await bench.converge("system_package", packages=packages("pfforeign", ensure="absent"))
+
+
+async def test_error_has_the_unmet_dependency_instead_of_apts_headline(bench, archive):
+    archive.publish("pfone", "1.0", Depends="pfgone | pflost, pfmissing")
+    with pytest.raises(ModuleError) as caught:
+        await bench.apply("system_package", packages=["pfone"])
+    assert caught.value.message == (
+        "apt failed: E: unmet dependencies: pfone Depends: pfgone but it is not installable or "
+        "pflost but it is not installable; Depends: pfmissing but it is not installable"
+    )
+
+
 # Mimics the argument parsing and error messages of dnf5 5.2. dnf 4 accepts the same arguments.
 _DNF = r"""#!/bin/sh
 case $* in *--assumeno*) ;; *) echo "$*" >>'{folder}/calls' ;; esac
@@ -520,6 +581,7 @@ async def test_requires_apt_or_dnf(
     ("args", "message"),
     [
         ({}, "'packages' is missing"),
+        ({"upgrade": "yes"}, "upgrade must be one of true, false, full, got 'yes'"),
         ({"packages": ["vim=1"]}, "packages/0 must be a package name"),
         ({"packages": ["a", {"name": "a"}]}, "listed twice"),
         ({"packages": [{"name": "a-"}]}, "must be a package name"),
