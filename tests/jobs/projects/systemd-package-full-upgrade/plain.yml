@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: Upgrade
+    system_package: {upgrade: true}

@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: Editor
+    system_package: {packages: [editor]}
