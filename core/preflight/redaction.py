@@ -46,11 +46,15 @@ def may_show(change: Change, ctx: TaskContext, *, private: bool, show_diff: bool
 
 
 def _is_credential_key(change: Change) -> bool:
-    """Return whether the name of a changed key, or of a map around it, suggests a credential."""
+    """Return whether a name in a changed key's path, or in its value, suggests a credential."""
     _, is_key, path = (change.attribute or "").partition(KEY_ATTRIBUTE)
-    names = re.split(r'[."]', path) if is_key else []
-    value = change.before or change.after
-    return any(is_sensitive_name(name) or has_credential(f"{name}={value}") for name in names)
+    if not is_key:
+        return False
+    value, names = change.before or change.after, re.split(r'[."]', path)
+    # A list, a map or a connection string may have a password that the task does not mention.
+    inner_names = re.findall(r'(?<![\w-])([\w-]++)"?\s*+[=:,]', change.before or "")
+    has_sensitive_name = any(map(is_sensitive_name, {*names, *inner_names}))
+    return has_sensitive_name or any(has_credential(f"{name}={value}") for name in names)
 
 
 def without_hidden_content(args: Args, public_content: Callable[[Args], Args] | None) -> Args:

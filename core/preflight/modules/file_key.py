@@ -41,13 +41,22 @@ A map is a section. Other values go before the first section, which also suits a
 lines such as `/etc/environment`. The task adds a missing section at the end of the file, and a
 missing key after the last key of its section. A line that is commented out stays as it is.
 
-- Values are compared and written as text, and nothing is escaped. If the old value is in quotes,
-  the new value gets the same quotes. If a new key needs quotes, as in a file that a shell reads,
-  make them part of the value: `TITLE: "'Hall of minerals'"`.
+- Values are compared and written as text, and nothing is escaped. If a new key needs quotes, as in
+  a file that a shell reads, make them part of the value: `TITLE: "'Hall of minerals'"`.
+- If the old value is in quotes, the new value gets quotes too. Outside a section, a value with `$`
+  gets single quotes, so that it stays text. The task fails if no quotes can enclose the value.
+- The task fails if you leave out the section of an existing key, and no key is outside a section.
 - Sections, and the keys in them, also match in another letter case. Keys outside a section do not,
   because `http_proxy` and `HTTP_PROXY` are different variables.
 - A comment after a value moves to the line above, because some programs would read it as part of
   the value. It stays in place after a number, a switch such as `on`, or a value in quotes.
+
+## Set a key in a file that sync copies
+
+`sync` and `archive` restore their own version of a file, so every apply would undo the edit and
+make it again. If the file's content belongs in your project, write it with a
+[template](file.md) in a `file` task after the `sync`. If the file belongs to the app, list it in
+`keep`, so that `sync` copies it only to a machine that does not have it yet.
 
 ## File size and encoding
 

@@ -34,6 +34,19 @@ def test_diff_has_only_the_changed_keys_and_hides_credentials(site):
     assert json.loads(file.read_text()) == old | values | {"token": {}}
 
 
+def test_password_inside_a_replaced_value_is_hidden(site):
+    old = {
+        "cams": [{"url": "a", "pass": "Otter-1"}],
+        "db": "Server=a;Uid=b;Pwd=Otter-2;",
+        "args": ["--password", "Otter-3"],
+        "rooms": ["lobby", "hall"],
+    }
+    file = site.write("a.json", json.dumps(old))
+    site.playbook({"file_key": {"path": str(file), "values": dict.fromkeys(old, "new")}})
+    output = site.run("check", "site.yml", "--output", "markdown")
+    assert ("lobby" in output, "Otter" in output) == (True, False)
+
+
 def test_hidden_values_are_not_recorded_as_params(site):
     site.playbook({"file_key": {"path": "a.ini", "values": {"a": "Otter"}, "show_diff": False}})
     assert "Otter" not in site.apply("--output", "json")

@@ -63,11 +63,12 @@ async def plan_savings(
     written = sorted(edits)
     others = sorted((at_risk if goal.backup else at_risk & goal.set_aside).difference(written))
     plan.steps.saves = {}
-    if not (written or others or ((goal.backup or goal.delete) and is_short(dest, plan))):
+    has_dated_folders = goal.backup or goal.delete
+    if not (written or others or (has_dated_folders and is_short(dest, plan))):
         return BackupCleanup()
     saved = await SavedFolder.of(goal, dest, ctx)
     plan.steps.saves = dict.fromkeys(written, saved.next_numbered())
-    expired = saved.expired()
+    expired = saved.expired() if has_dated_folders else []
     entries = (saved.listing.entries[name] for name in expired)
     expired_bytes = disk_bytes(entry.size for entry in entries if entry.kind == "file")
     freed_bytes = expired_bytes if saved.listing.device == dest.device else 0

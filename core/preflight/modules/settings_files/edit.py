@@ -66,10 +66,22 @@ def edit_bytes(
         )
     with pause_collector():
         edited, changes = editor(text, values, remove)
+        added = [key for key, before, _ in changes if before is None]
+        _expect_no_dotted_path(editor, text, [*added, *remove])
     if not changes:
         return data, []
     content = bom + (edited + whole[len(text) :]).encode(encoding, "surrogateescape")
     return content, [change._replace(before=_printable(change.before)) for change in changes]
+
+
+def _expect_no_dotted_path(editor: Editor, text: str, keys: Iterable[Key]) -> None:
+    """Refuse a name such as ``screen.width`` if the file has ``width`` inside ``screen``."""
+    paths = [tuple(key[0].split(".")) for key in keys if len(key) == 1 and "." in key[0]]
+    if paths and (found := editor(text, {}, paths)[1]):
+        names = found[0].key
+        in_values = "{" + ": {".join(names) + ": …" + "}" * len(names)
+        fix = f"write {in_values} in values, or [[{', '.join(names)}]] in remove"
+        raise ValueError(f"has {label(names)} as a nested key, but a dot is part of a name: {fix}")
 
 
 def leaves(values: Values, parent: Key = ()) -> Iterator[tuple[Key, object]]:

@@ -27,7 +27,7 @@ T = TypeVar("T", Section, Setting)
 
 _EMPTY_SECTION = "(empty section)"
 _LINE_BREAK = re.compile(r"[\r\n\0]")
-_QUOTED = r""""(?:[^"\\]|\\.)*+"|"[^"]*+"|'[^']*+'"""
+_QUOTED = r""""(?>[^"\\]|\\.)*+"|"[^"]*+"|'[^']*+'"""
 # After a quoted string, a number or a switch, ; and # can only begin a comment.
 _CLEAR_COMMENT = re.compile(
     rf"({_QUOTED}|[-+]?\d[\w.%]*+|true|false|yes|no|on|off)([ \t]++[;#].*)", re.IGNORECASE
@@ -141,10 +141,11 @@ class _Document:
                     changes.append(KeyChange(key, None, _EMPTY_SECTION))
                     new[key] = []
             elif setting := self._setting(key):
-                if splices := self._replacement(setting, cast("Scalar", value)):
+                if splices := self._replacement(key, setting, cast("Scalar", value)):
                     changes.append(KeyChange(key, self._shown(setting), _text_of(value)))
                     yield from splices
             else:
+                self._expect_place(key)
                 changes.append(KeyChange(key, None, _text_of(value)))
                 new.setdefault(key[:-1], []).append((key[-1], _text_of(value)))
         # New sections come last, since the last section's new keys have the same position.
@@ -175,7 +176,7 @@ class _Document:
             return section.end, ""
         return self._sections[0].start if self._sections else len(self.text), ""
 
-    def _replacement(self, setting: Setting, value: Scalar) -> list[Splice]:
+    def _replacement(self, key: Key, setting: Setting, value: Scalar) -> list[Splice]:
         """Return the splices that give a key its value, or none if it has that value."""
         whole = self.text[setting.value_start : setting.value_end]
         clear = _CLEAR_COMMENT.fullmatch(whole)
@@ -187,13 +188,13 @@ class _Document:
             new = new.title()
         if setting.separator and new in (whole, old, bare):
             return []
-        if quote and quote not in new and not re.fullmatch(_QUOTED, new):
-            new = f"{quote}{new}{quote}"
+        if quote and not re.fullmatch(_QUOTED, new):
+            new = _in_quotes(key, new, quote)
         splices: list[Splice] = []
         kept = _CLEAR_COMMENT.fullmatch(new + comment)
         if kept and kept[1] == new:
             new += comment
-        elif moved := comment or _possible_comment(whole):
+        elif moved := comment or self._possible_comment(whole):
             # On a line of its own, the comment is kept and no program takes it for the value.
             line = setting.indent + moved.lstrip() + self._newline
             splices.append(Splice(setting.start, setting.start, line))
@@ -202,6 +203,24 @@ class _Document:
         elif setting.separator.endswith((" =", "\t=", ":")) and not whole[:1].strip():
             new = f" {new}"
         return [*splices, Splice(setting.value_start, setting.value_end, new)]
+
+    def _possible_comment(self, value: str) -> str:
+        """Return what may be a comment, if the file shows that such a line is one."""
+        found = _POSSIBLE_COMMENT.fullmatch(value)
+        is_comment = found and re.search(rf"(?m)^[ \t]*{found[1][0]}", self.text)
+        return found[1] if found and is_comment else ""
+
+    def _expect_place(self, key: Key) -> None:
+        """Refuse a new key that the file has in another place, where it would stay in force."""
+        if len(key) > 1 and not self._sections_at(key[:1]):
+            if any(each.name == key[0] and each.doubt for each in self._top.settings):
+                raise ValueError(f"has {label(key[:1])} as a key, not a section: use file_line")
+        elif len(key) == 1 and not self._top.settings:
+            for section in self._sections:
+                is_named = (section.name, key[0]) in self._spellings  # so the task means both
+                if not is_named and any(each.name == key[0] for each in section.settings):
+                    fix = f"write values: {{{section.name}: {{{key[0]}: …}}}}"
+                    raise ValueError(f"has {label(key)} only in [{section.name}]: {fix}")
 
     def _shown(self, setting: Setting) -> str:
         whole = self.text[setting.value_start : setting.value_end]
@@ -215,7 +234,8 @@ class _Document:
         return self._matching(self._by_name, parent) if parent else [self._top]
 
     def _setting(self, key: Key) -> Setting | None:
-        parent = key[:-1]
+        if len(parent := key[:-1]) > 1:
+            return None
         if parent not in self._keys:
             settings = (each for section in self._sections_at(parent) for each in section.settings)
             self._keys[parent] = _by_folded_name(settings)
@@ -231,7 +251,7 @@ class _Document:
 
     def _matching(self, by_name: dict[str, list[T]], key: Key) -> list[T]:
         """Prefer the exact name. Another letter case counts unless the task names that one too."""
-        similar = by_name.get(key[-1].lower(), [])
+        similar = by_name.get(_folded(key[-1]), [])
         exact = [each for each in similar if each.name == key[-1]]
         return exact or [each for each in similar if (*key[:-1], each.name) not in self._spellings]
 
@@ -239,13 +259,27 @@ class _Document:
 def _by_folded_name(entries: Iterable[T]) -> dict[str, list[T]]:
     by_name: dict[str, list[T]] = {}
     for entry in entries:
-        by_name.setdefault((entry.name or "").lower(), []).append(entry)
+        by_name.setdefault(_folded(entry.name or ""), []).append(entry)
     return by_name
 
 
-def _possible_comment(value: str) -> str:
-    found = _POSSIBLE_COMMENT.fullmatch(value)
-    return found[1] if found else ""
+def _folded(name: str) -> str:
+    """Return a name in lower case, except for a part in quotes, as in Git's ``remote "A"``."""
+    head, quote, rest = name.partition('"')
+    return head.lower() + quote + rest
+
+
+def _in_quotes(key: Key, text: str, old_quote: str) -> str:
+    """Quote the new value of a key that was in quotes, so that it is read as it is written."""
+    # Each kind has the characters that it cannot enclose. Only a file of variables is sure to have
+    # a reader that knows both kinds.
+    for_variable = {old_quote: "", '"': '"$`', "'": "'"}
+    quotes = for_variable if len(key) == 1 else {old_quote: old_quote}
+    for quote, special in quotes.items():
+        if set(text).isdisjoint(special):
+            return f"{quote}{text}{quote}"
+    fix = "make the quotes and escapes that its program needs part of the value"
+    raise ValueError(f"has {label(key)} in quotes, which cannot enclose the new value: {fix}")
 
 
 def _text_of(value: object) -> str:

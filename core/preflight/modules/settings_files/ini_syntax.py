@@ -17,7 +17,7 @@ _HEADING = re.compile(r"\[(.*?)\][ \t]*+(?:[;#].*|//.*)?")
 _SETTING = re.compile(
     r"""
     (?:export[ \t]++(?=\w+=))?
-    (?P<name> (?:[^=:\s]++ | :(?=\S) | \s++(?![=;\#]|:\s|:$))++ )
+    (?P<name> (?>[^=:\s]++ | :(?=\S) | \s++(?![=;\#]|:\s|:$))++ )
     (?P<separator> \s*+ (?:=|:(?!\S)) [ \t]*+ )
     """,
     re.VERBOSE,
@@ -25,7 +25,7 @@ _SETTING = re.compile(
 _LOOKS_LIKE_SETTING = re.compile(r"\w[\w. \[\]-]*+\t*+(?:=(?!=)|:(?!\S))")
 _FIRST_WORD = re.compile(r"([^\s:]*+)(\s*+(?:[;#].*)?$)?")
 _QUOTED_LINES = re.compile(
-    r"""(["'])(?:(?!\1)[^\n])*+\n(?:(?!\1).)*+\1(?=[ \t]*+\r?$)""", re.DOTALL | re.MULTILINE
+    r"""(["'])(?>(?!\1)[^\n])*+\n(?>(?!\1).)*+\1(?=[ \t]*+\r?$)""", re.DOTALL | re.MULTILINE
 )
 
 

@@ -25,7 +25,7 @@ from preflight.modules.settings_files.edit import (
 )
 
 # An unclosed string or comment matches too. Otherwise each later quote would start a new search.
-_STRING = r'"(?:[^"\\]++|\\.)*+"?'
+_STRING = r'"(?>[^"\\]++|\\.)*+"?'
 _COMMENT = re.compile(rf"{_STRING}|(//[^\r\n]*|/\*.*?\*/)|/\*.*", re.DOTALL)
 _TRAILING_COMMA = re.compile(rf"{_STRING}|[\[{{]\s*+,|(,)(?=\s*+[\]}}])", re.DOTALL)
 _NEXT_TOKEN = re.compile(r"[^\s,:]")

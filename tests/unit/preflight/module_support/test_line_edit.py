@@ -283,7 +283,7 @@ def test_appending_without_splitting_gives_the_same_result(monkeypatch):
 
 
 def test_plain_line_is_found_or_appended_without_splitting_the_file(monkeypatch):
-    monkeypatch.delattr("preflight.module_support.line_edit._LINE")
+    monkeypatch.delattr("preflight.module_support.line_edit.lines_of")
     text = b"a\nb\n"
     assert LineEdit(line="b").apply(text).content is text
     assert LineEdit(line="c").apply(text).content == b"a\nb\nc\n"

@@ -40,7 +40,8 @@ def test_warning(tmp_path, expression, expected):
 
 def test_a_line_with_a_secret_needs_a_file_with_a_mode(tmp_path):
     edit = "{file_line: {path: /opt/a, create: true, line: 'pw={{ pw }}'}}"
-    assert ["earlier file task" in text for text in warnings(tmp_path, edit)] == [True]
+    assert ["set mode: '0600'" in text for text in warnings(tmp_path, edit)] == [True]
+    assert not warnings(tmp_path, edit.replace("create: true", "create: true, mode: '0600'"))
     assert not warnings(tmp_path, "{file: {dest: /opt/a, mode: '0600', create_only: true}}," + edit)
 
 

@@ -56,7 +56,8 @@ if ($Params.url) {
         Write-PathNote 'url' $path $state.url_digest
         try {
             ([IO.DirectoryInfo](Get-StatePath 'replaced' '')).GetDirectories() |
-                Where-Object { $_.LastWriteTimeUtc -lt [DateTime]::UtcNow.AddDays(-30) } | Remove-Item -Recurse -Force
+                Where-Object { $_.LastWriteTimeUtc -lt [DateTime]::UtcNow.AddDays(-30) } |
+                ForEach-Object { Remove-Item -LiteralPath $_.FullName -Recurse -Force }
         }
         catch {
             # No download has saved a file, or the file is in use.

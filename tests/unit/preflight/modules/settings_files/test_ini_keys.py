@@ -40,10 +40,14 @@ def edit(text: str, values=None, remove=()):
         ("[Audio]\nVolume=1\n", {"audio": {"volume": 2}}, "[Audio]\nVolume=2\n"),
         ("[s]\na=1\n", {"s": {"A": 2, "a": 1}}, "[s]\na=1\nA=2\n"),
         ("http_proxy=a\n", {"HTTP_PROXY": "a"}, "http_proxy=a\nHTTP_PROXY=a\n"),
+        ('[r "A"]\nu=1\n', {'r "a"': {"u": 2}}, '[r "A"]\nu=1\n\n[r "a"]\nu=2\n'),
+        # a default for all sections, as in mpv.conf
+        ("fs=yes\n[night]\nvolume=5\n", {"volume": 70}, "fs=yes\nvolume=70\n[night]\nvolume=5\n"),
         # comments after a value
         ("a=70 ; loud\n", {"a": 80}, "a=80 ; loud\n"),
         ("a=70 ; loud\n", {"a": "max"}, "; loud\na=max\n"),
-        ("a=hdmi ; the TV\n", {"a": "jack"}, "; the TV\na=jack\n"),
+        ("; sound\na=hdmi ; the TV\n", {"a": "jack"}, "; sound\n; the TV\na=jack\n"),
+        ("# app\nExec=a ; b\n", {"Exec": "c"}, "# app\nExec=c\n"),  # GLib has no ; comments
         ("a=Room #1\nb=#fff\n", {"a": "Room", "b": "x ; y"}, "a=Room\nb=x ; y\n"),
         # values with several lines
         ("a=x \\\n# c\n  -y=1 \\\nb=1\nc=1\n", {"a": "z", "b": 2}, "a=z\nc=1\nb=2\n"),
@@ -87,6 +91,11 @@ def test_keys_and_sections_are_removed_and_comments_stay():
         ("env =\n  A=1\n  B=2\n", {"B": 1}, "may be part of a value with several lines"),
         ("a=x \\\n", {"b": 1}, "would be read differently around b"),
         ("a=1\nb=1\nc=dogs'\n", {"a": "'90s"}, "would be read differently around a"),
+        ("[PHP]\nlimit=1\n", {"limit": 2}, "has limit only in [PHP]: write values: {PHP: {limit"),
+        ("a=1\n[s]\nb=1\n", {"s.b": 2}, "write {s: {b: …}} in values, or [[s, b]] in remove"),
+        ("server:\n  port: 80\n", {"server": {"port": 1}}, "has server as a key, not a section"),
+        ('a="x"\n', {"a": "it's $5"}, "has a in quotes, which cannot enclose the new value"),
+        ('[s]\na="x"\n', {"s": {"a": 'x"y'}}, "which cannot enclose the new value"),
         ("", {"a": "1\n[admin]"}, "has a line break"),
         ("", {"a": " 1"}, "begins or ends with a space"),
         ("", {"a": "x\\"}, "ends with a backslash"),
@@ -117,6 +126,20 @@ def test_git_and_the_shell_read_the_new_values(tmp_path):
     assert listed.split() == ["core.bare=0", "core.editor=ed", "remote.a.url=#"]
     file.write_text(edit('A="x" # a\nexport B=1\n', {"A": "y z", "B": "'$1'"})[0])
     assert subprocess.check_output(["sh", "-c", f'. {file}; echo "$A$B"']) == b"y z$1\n"
+
+
+@pytest.mark.parametrize("quote", "'\"")
+@pytest.mark.parametrize("text", ['S3cr$et"Zq#w9 x', "Children's wing", "Tr0ub$dor", "a`b`"])
+def test_quoted_variable_stays_text_for_the_shell(tmp_path, quote, text):
+    file = tmp_path / ".env"
+    file.write_text(edit(f"A={quote}old{quote}\n", {"A": text})[0])
+    assert subprocess.check_output(["sh", "-c", f'. {file}; printf %s "$A"'], text=True) == text
+
+
+def test_dotted_name_in_remove_is_refused_only_for_a_nested_key():
+    with pytest.raises(ValueError, match="as a nested key"):
+        edit("[PHP]\nlimit=1\n", remove=[("PHP.limit",)])
+    assert edit("PHP.other=1\n[PHP]\nlimit=1\n", remove=[("PHP.other",)])[0] == "[PHP]\nlimit=1\n"
 
 
 SECTIONS = ["a", "Seat:*", "b c", "ü"]
