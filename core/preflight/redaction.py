@@ -15,7 +15,7 @@ from msgspec import UNSET
 from preflight.events import Change
 from preflight.events.masking import MASK, Secrets
 from preflight.events.masking.credentials import has_credential
-from preflight.events.masking.names import is_sensitive_name
+from preflight.events.masking.names import HIDDEN_IN_COMMAND_LINE, is_sensitive_name
 from preflight.interfaces.module import Args, TaskContext
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.warnings import NamedWarning, Warn
@@ -53,8 +53,9 @@ def _is_credential_key(change: Change) -> bool:
     value, names = change.before or change.after, re.split(r'[."]', path)
     # A list, a map or a connection string may have a password that the task does not mention.
     inner_names = re.findall(r'(?<![\w-])([\w-]++)"?\s*+[=:,]', change.before or "")
-    has_sensitive_name = any(map(is_sensitive_name, {*names, *inner_names}))
-    return has_sensitive_name or any(has_credential(f"{name}={value}") for name in names)
+    if any(map(HIDDEN_IN_COMMAND_LINE.search, inner_names)):
+        return True
+    return any(is_sensitive_name(name) or has_credential(f"{name}={value}") for name in names)
 
 
 def without_hidden_content(args: Args, public_content: Callable[[Args], Args] | None) -> Args:
