@@ -112,7 +112,7 @@ def _source_severity(task: TaskSpec, *, is_needed: bool) -> _Severity:
 
     A missing installer is always a ``WARNING``.
     """
-    has_only_installers = not BUILTINS[task.module].sources
+    has_only_installers = not BUILTINS[task.module].sources.required
     if has_only_installers or not is_needed:
         return _Severity.WARNING
     return _Severity.ERROR if _is_unconditional(task) else _Severity.ERROR_UNLESS_IGNORED
