@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from preflight.advice import ParamAdvice
 from preflight.errors import PreflightError
-from preflight.interfaces.effects import CONTENT, Effects, Touch, containers
+from preflight.interfaces.effects import CONTENT, EDITED, Effects, Touch, containers
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.module_support.paths.permissions import Permissions
@@ -150,7 +150,7 @@ def _sets_content(effects: Effects) -> bool:
     return any(
         value not in (None, "")  # a template's ways to leave a param out
         for claim in effects.claims or ()
-        if claim.aspect == CONTENT and claim.subject[0] == "path" and not effects.shares_file
+        if claim.aspect == CONTENT and claim.subject[0] == "path" and claim.value != EDITED
         for _, value in cast("list[tuple[str, object]]", claim.value)
     )
 

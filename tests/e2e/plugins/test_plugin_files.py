@@ -141,7 +141,7 @@ def test_token_among_the_params_hides_only_the_diffs_that_have_it(tmp_path):
     task["params"]["t"] = "secret:cms"
     write(tmp_path, task)
     public, private = events(run(tmp_path, "check"), "task_finished")[0]["changes"]
-    assert (public["after"], "hidden" in private["after"]) == ("b\n", True)
+    assert (public["after"], "hidden" in private["after"]) == ("b", True)
 
 
 def test_pin_that_differs_only_by_line_ends_says_so(tmp_path):

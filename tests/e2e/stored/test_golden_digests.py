@@ -51,7 +51,7 @@ def observe(folder, output_of, edit_review=lambda path: None):
     return steps + step("apply", "site.yml")
 
 
-NEW_FIELDS_OF_CHANGES = ("attribute", "before_kind", "after_kind", "sizes", "omitted")
+NEW_FIELDS_OF_CHANGES = ("lines", "attribute", "before_kind", "after_kind", "sizes", "omitted")
 NEW_ADVICE = "; check ignores changed_when: if this only reads, write 'read_only: true' instead"
 
 

@@ -147,8 +147,10 @@ async def test_diff_of_a_large_file_shows_the_changed_part(bench, config):
     part = "1\n2\n3\nb={}\n4\n5\n6\n"
     before, after = part.format(1), part.format(2)
     assert result.changes == [Change(path=str(config), before=before, after=after, first_line=4002)]
-    result = await bench.converge("file_line", path=str(config), regex=r"=\d", replace="=x")
-    assert result.changes == [Change(path=str(config), before="a=1\nb=2\n", after="a=x\nb=x\n")]
+    edit = {"regex": r"=\d", "replace": "=x", "show_diff": True}
+    result = await bench.converge("file_line", path=str(config), **edit)
+    scattered = Change(path=str(config), before="a=1\nb=2\n", after="a=x\nb=x\n")
+    assert result.redacted == [scattered]  # without line numbers, which would be wrong
     assert config.read_text() == f"a=x\n{filler}{part.format('x')}{filler}"
 
 
