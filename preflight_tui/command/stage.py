@@ -192,7 +192,7 @@ def _warn_of_old_engine(prepared: Prepared, output: Path) -> None:
             f"{output / ENGINE_NAME} is from the older release {version}, and may not run these "
             f"bundles: to renew it, stage again with {flag}"
         )
-        print_warning(prepared.warning_policy, Warn.ENGINE_OUTDATED.saying(text))
+        print_warning(prepared.warning_policy, Warn.BUNDLE_INCOMPLETE.saying(text))
 
 
 @contextmanager
@@ -341,9 +341,7 @@ def _refuse_bad_plugin_params(
         renderer = OfflineRenderer(plan.vars)
         enabled = [task for task in tasks if not renderer.is_disabled(task)]
         for problem in schema_violations(prepared, [plan], enabled, handshakes):
-            config.warn(
-                Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(f"if this task runs, it fails: {problem}")
-            )
+            config.warn(Warn.BUNDLE_INCOMPLETE.saying(f"if this task runs, it fails: {problem}"))
 
 
 def _engine_libraries(
@@ -381,7 +379,7 @@ def _engine_libraries(
         if len(platforms) > 1:
             hint = "stage other platforms into separate directories"
             text = f"{ENGINE_NAME} will run only on {machine.platform}: {hint}"
-            print_warning(prepared.warning_policy, Warn.ENGINE_FOR_ONE_PLATFORM.saying(text))
+            print_warning(prepared.warning_policy, Warn.BUNDLE_INCOMPLETE.saying(text))
         if (machine.platform, python) == (local.platform, PYTHON_VERSION):
             return installed_libraries(needed)
         print_error(f"downloading wheels for Python {python} on {machine.platform}")

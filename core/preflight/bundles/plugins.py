@@ -128,7 +128,7 @@ async def stage_plugin(
             )
             _make_reproducible(folder / _LIBRARIES)
         elif problem := bundle_python_problem(build.path, python):
-            warn(Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(problem))
+            warn(Warn.BUNDLE_INCOMPLETE.saying(problem))
         unknown = _copy_own_files(build.path, folder)
         # A plugin that is a single file gets no folder of its own.
         path = (folder if any(folder.iterdir()) else folder.parent) / build.path.name
@@ -138,9 +138,7 @@ async def stage_plugin(
         raise ConfigError(f"cannot bundle plugin {plugin.name}: {exc}") from exc
     if unknown and not has_packages:
         message = f"plugin {plugin.name} imports {', '.join(sorted(unknown))}, which is not bundled"
-        warn(
-            Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(f"{message}: declare it in a '# /// script' block")
-        )
+        warn(Warn.BUNDLE_INCOMPLETE.saying(f"{message}: declare it in a '# /// script' block"))
     is_compiled, compiled_for = _wheel_requirements(folder / _LIBRARIES)
     if is_compiled and f"{machine.os}-{machine.arch}" not in PLATFORM_FOLDERS:
         raise ConfigError(
@@ -182,7 +180,7 @@ async def stage_plugin(
             message = f"cannot bundle plugin {plugin.name}: its staged copy fails: {obstacle}"
             raise ConfigError([Problem(message), Problem(hint)])
     warn(
-        Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(
+        Warn.BUNDLE_INCOMPLETE.saying(
             f"could not start plugin {plugin.name} for {machine.platform} here: {obstacle}"
         )
     )

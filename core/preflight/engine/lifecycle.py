@@ -769,7 +769,7 @@ class Engine:
         """Add this run to the change list, while a problem can still be reported as an event."""
         project = self._prepared.project.folder
         if problem := fill_change_list(project, list_runs(project), ending=self.run_id):
-            warning = Warn.CHANGE_LIST_NOT_UPDATED.saying(
+            warning = Warn.STATE_NOT_KEPT.saying(
                 f"the change list was not updated, so the runs' records are kept: {problem}"
             )
             warning.is_advisory = True

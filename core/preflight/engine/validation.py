@@ -310,7 +310,7 @@ _VALIDATE_ONLY: dict[Warn, Callable[[Prepared], Iterable[NamedWarning]]] = {
     Warn.SECRET_UNREADABLE: _unreadable_key,
     Warn.WRONG_RECIPIENTS: _wrong_recipients,
     Warn.PLAINTEXT_PASSWORD: _plaintext_passwords,
-    Warn.PLUGIN_PARAM_DEPRECATED: _deprecated_params,
+    Warn.FROM_PLUGIN: _deprecated_params,
     Warn.INVALID_PARAM: _invalid_params,
     Warn.MISSING_SOURCE: _missing_sources,
     Warn.PARAMS_NOT_VALIDATED: _unvalidated_plugins,

@@ -71,7 +71,7 @@ class AssertModule:
                 )
             if isinstance(value, str) and _COMPARISON.search(value) and value not in condition:
                 ctx.warn(
-                    Warn.CONDITION_NOT_EVALUATED.saying(
+                    Warn.CONSTANT_CONDITION.saying(
                         f"{condition} is a string, which is not evaluated: "
                         "list the conditions here, or compare the string with ''",
                         is_advisory=bool(_COMMAND_OUTPUT.search(condition)),

@@ -89,7 +89,7 @@ class SchemaMarks:
             return None
         parts = [f"{name} is deprecated ({advice})" for name, advice in found.items()]
         text = f"{subject}: {'; '.join(parts[:_MAX_DEPRECATED])}"
-        return Warn.PLUGIN_PARAM_DEPRECATED.saying(escape_controls(text))
+        return Warn.FROM_PLUGIN.saying(escape_controls(text))
 
     def _walk(
         self, path: KeyPath, value: object, schemas: list[object]

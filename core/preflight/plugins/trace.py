@@ -122,7 +122,7 @@ class WireTrace:
         except OSError as exc:
             self.close()
             message = f"the wire trace {self._path} is incomplete: {exc.strerror}"
-            self.emit(warning_event(Warn.WIRE_TRACE_INCOMPLETE.saying(message)))
+            self.emit(warning_event(Warn.STATE_NOT_KEPT.saying(message)))
 
 
 class Tap:

@@ -41,7 +41,7 @@ def unexpanded_paths(plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
                 start = re.match(f"~|{UNEXPANDED}", str(path))
                 if start and not renderer.is_disabled(replace(task, when=None, for_each=None)):
                     message = f"{name}: {start[0]} is not expanded: write the full path"
-                    found[action.warning(Warn.UNEXPANDED_PATH.saying(message))] = None
+                    found[action.warning(Warn.UNEXPANDED_VARIABLE.saying(message))] = None
     return iter(found)
 
 

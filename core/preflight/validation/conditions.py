@@ -22,7 +22,6 @@ from preflight.module_support.builtin import PathResult
 from preflight.modules import BUILTINS
 from preflight.parsing.suggest import did_you_mean, typo_of
 from preflight.project.playbook.task_texts import Text
-from preflight.templating.filters import VERSION_OPERATORS
 from preflight.templating.parser import parse, parse_file
 from preflight.templating.references import (
     lookup_path,
@@ -227,16 +226,10 @@ def tested_groups(text: Text, *, with_group_names: bool) -> Iterator[str]:
 
 
 def version_mistakes(text: Text) -> Iterator[str]:
-    """Warn about a ``version`` test with an unknown operator, or a number that loses a zero."""
-    tests = [node for node in tree_of(text).find_all(nodes.Test) if node.name == "version"]
-    if not tests:
-        return
-    for number in _UNQUOTED_VERSION.findall(text.text):  # the tree has lost the zero already
-        yield f"the version {number} is read as {float(number)}: write '{number}' in quotes"
-    for test in tests:
-        for node in (*test.args[1:2], *(arg.value for arg in test.kwargs if arg.key == "operator")):
-            if isinstance(node, nodes.Const) and node.value not in VERSION_OPERATORS:
-                yield f"version has no operator {node.value!r}: use {', '.join(VERSION_OPERATORS)}"
+    """Warn about a ``version`` test with a number that loses a zero."""
+    if any(node.name == "version" for node in tree_of(text).find_all(nodes.Test)):
+        for number in _UNQUOTED_VERSION.findall(text.text):  # the tree has lost the zero already
+            yield f"the version {number} is read as {float(number)}: write '{number}' in quotes"
 
 
 def misspelt_optional_facts(text: Text, own_facts: Collection[str]) -> Iterator[NamedWarning]:

@@ -33,25 +33,24 @@ def joined_overrides(
 ) -> Iterator[NamedWarning]:
     """Warn about each ``-e`` whose value assigns another variable. Values may be secret.
 
-    A value such as ``quiet splash console=tty1`` may be meant as it is, and so only warns. So does
-    a variable that has an ``-e`` of its own.
+    A value such as ``quiet splash console=tty1`` may be meant as it is, and so may one that assigns
+    a variable with an ``-e`` of its own.
     """
     given = {text.partition("=")[0].strip() for text in overrides}
     known: set[str] | None = None
     for text in overrides:
         name, _, value = text.partition("=")
         words = _ONE_WORD.sub("x", value)
-        assigned: list[str] = _ASSIGNMENT.findall(words)
-        if not assigned:
+        assigned = [other for other in _ASSIGNMENT.findall(words) if other not in given]
+        if not (assigned and _ONLY_ASSIGNMENTS.fullmatch(words)):
             continue
         if known is None:
             known = _known_names(playbook, project, plans, reads)
         if others := [other for other in assigned if other.partition(".")[0] in known]:
             flags = " ".join(f"-e {each}=…" for each in (name.strip(), *others))
-            yield Warn.JOINED_OVERRIDES.saying(
+            yield Warn.UNUSED_OVERRIDE.saying(
                 f"-e sets only one variable, so {others[0]}=… is part of the value of "
-                f"{name.strip()}: write {flags}",
-                is_advisory=given.issuperset(others) or not _ONLY_ASSIGNMENTS.fullmatch(words),
+                f"{name.strip()}: write {flags}"
             )
 
 

@@ -364,13 +364,13 @@ def group_mistakes(
             hint = ": correct the name, or add it to the inventory's groups"
         if hint:
             message = f"the inventory has no group {name!r}{hint}"
-            yield Warn.UNKNOWN_GROUP.saying(message, is_advisory=is_advisory)
+            yield Warn.UNDEFINED_NAME.saying(message, is_advisory=is_advisory)
 
 
 def misused_versions(
     playbook: Playbook, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> Iterator[NamedWarning]:
-    """Warn about ``version`` tests that would fail, or compare with the wrong version."""
+    """Warn about ``version`` tests that would compare with the wrong version."""
     return in_every_text(version_mistakes, playbook, plans, reads)
 
 
@@ -378,4 +378,4 @@ def version_mistakes(text: Text, _task: TaskSpec | None) -> Iterator[NamedWarnin
     if "version(" in text.text:
         from preflight.validation import conditions
 
-        yield from map(Warn.WRONG_VERSION_TEST.saying, conditions.version_mistakes(text))
+        yield from map(Warn.MISREAD_VALUE.saying, conditions.version_mistakes(text))

@@ -8,11 +8,12 @@ A warning is made as ``Warn.NAME.saying(text)``, and then takes one of two route
   the same policy.
 """
 
-from preflight.warnings.catalogue import RETIRED, Warn, script_warning
+from preflight.warnings.catalogue import MERGED, RETIRED, Warn, script_warning, with_successors
 from preflight.warnings.names import NamedWarning, named_text
 from preflight.warnings.policy import Level, WarningPolicy
 
 __all__ = [
+    "MERGED",
     "RETIRED",
     "Level",
     "NamedWarning",
@@ -20,4 +21,5 @@ __all__ = [
     "WarningPolicy",
     "named_text",
     "script_warning",
+    "with_successors",
 ]

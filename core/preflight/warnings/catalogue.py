@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from preflight.warnings.names import Declared, Default, NamedWarning, Topic, WarningName
 
 
@@ -13,7 +15,7 @@ class Warn(WarningName):
     ``**Fix:**``, and any special cases. A run never loads these docstrings, because Python discards
     them when it compiles the file. After an edit, regenerate the page as CONTRIBUTING.md describes.
 
-    A released name that is deleted moves to ``RETIRED``.
+    A released name that is deleted moves to ``RETIRED``, or to ``MERGED``.
     """
 
     ANSIBLE_SETTING_LOST = Declared("ansible_setting_lost", Default.ERROR, Topic.PROJECT)
@@ -61,14 +63,6 @@ class Warn(WarningName):
     **Fix:** Correct the address, or remove one of the hosts.
     """
 
-    HOST_LEFT_OUT = Declared("host_left_out", Default.WARN, Topic.PROJECT)
-    """A host of an Ansible inventory needs a connection type that preflight does not support, such
-    as `ansible_connection=docker`. No run includes that host.
-
-    **Fix:** Give the host an SSH or WinRM connection, or ignore the warning if only Ansible manages
-    the host.
-    """
-
     HOST_NAMED_LIKE_GROUP = Declared("host_named_like_group", Default.ERROR, Topic.PROJECT)
     """A host and a group have the same name, such as `lobby`, so `-t lobby` would select the whole
     group.
@@ -91,6 +85,7 @@ class Warn(WarningName):
     - Curly quotes around a value become part of the value.
     - In a spreadsheet's column of yes and no, `nein` (German for "no") stays a string, which
       `when: sound` treats as true.
+    - In `is version(1.10, '>=')`, the number loses its zero, so the test compares with 1.1.
 
     **Fix:** Put the value in straight quotes. In a spreadsheet, write `true` and `false`.
 
@@ -162,9 +157,11 @@ class Warn(WarningName):
     CONSTANT_CONDITION = Declared("constant_condition", Default.ERROR, Topic.PLAYBOOKS)
     """A condition has the same result on every machine. For example,
     `when: facts.os.family == 'Linux'` is never true, because the value is `linux`. `when: result`
-    is always true, because it tests the whole result instead of a field.
+    is always true, because it tests the whole result instead of a field. A variable whose value is
+    the string `"free > 10"` is always true too, so `assert` fails if you pass it such a variable.
 
     **Fix:** Compare with a value that can occur, or test a field, as in `when: result.changed`.
+    In `assert`, write the condition directly in the param `that`.
     """
 
     HIDDEN_VARIABLE = Declared("hidden_variable", Default.ERROR, Topic.PLAYBOOKS)
@@ -193,13 +190,6 @@ class Warn(WarningName):
 
     You also get this warning for a mistake in the template file of a loop item, if that item may be
     skipped or is allowed to fail, and for an invalid input that an action might never read.
-    """
-
-    JOINED_OVERRIDES = Declared("joined_overrides", Default.ERROR, Topic.PLAYBOOKS)
-    """Unlike in Ansible, each `-e` sets one variable, so `-e "port=9090 workers=4"` would set
-    `port` to `9090 workers=4`.
-
-    **Fix:** Write `-e port=9090 -e workers=4`.
     """
 
     LOGIN_ENVIRONMENT = Declared("login_environment", Default.WARN, Topic.PLAYBOOKS)
@@ -244,28 +234,15 @@ class Warn(WarningName):
 
     UNDEFINED_NAME = Declared("undefined_name", Default.ERROR, Topic.PLAYBOOKS)
     """A fallback or a condition hides a fact or a result's field that cannot exist. For example,
-    `facts.hostnme | default(1)` always gives 1.
+    `facts.hostnme | default(1)` always gives 1. The same applies to a group that is not in the
+    inventory, as in `'lobbby' in target.groups`.
 
-    **Fix:** Correct the name, or define the variable.
+    **Fix:** Correct the name, define the variable, or add the group, even if it is empty.
 
     Any other undefined name only causes a warning, such as a variable that some machines do not
     have, or Ansible's `ansible_env`. A task that needs the value fails when it runs. `validate`
     examines a task with a `when` only if it can tell from your variables that the condition is
     true. If you set a variable only with `-e`, pass the same `-e` to `validate`.
-    """
-
-    UNEXPANDED_PATH = Declared("unexpanded_path", Default.ERROR, Topic.PLAYBOOKS)
-    """A built-in action would use a path such as `~/exhibit` or `$HOME/exhibit` literally, because
-    no shell expands it.
-
-    **Fix:** Write the full path.
-    """
-
-    UNKNOWN_GROUP = Declared("unknown_group", Default.ERROR, Topic.PLAYBOOKS)
-    """A condition such as `'lobbby' in target.groups` tests for a group that is not in the
-    inventory.
-
-    **Fix:** Correct the name, or add the group to the inventory, even if the group is empty.
     """
 
     UNUSED_OVERRIDE = Declared("unused_override", Default.ERROR, Topic.PLAYBOOKS)
@@ -277,7 +254,9 @@ class Warn(WarningName):
     A *typo* differs from a name only in letter case or separators, or by one added, dropped,
     changed or swapped letter in a word of five or more letters.
 
-    `-e` also refuses JSON. Write a list as `-e 'urls={{ ["a", "b"] }}'`.
+    Unlike in Ansible, each `-e` sets one variable. preflight refuses `-e "port=9090 workers=4"`, so
+    write `-e port=9090 -e workers=4`. `-e` also refuses JSON. Write a list as
+    `-e 'urls={{ ["a", "b"] }}'`.
     """
 
     VALUE_IS_TEXT = Declared("value_is_text", Default.ERROR, Topic.PLAYBOOKS)
@@ -294,13 +273,6 @@ class Warn(WarningName):
     - In a role's template, `{% if flag %}` treats your string `no`, `off` or `false` as true. Write
       `false` without quotes, or test `flag | bool`. preflight may miss an `{% if %}` that only some
       machines use.
-    """
-
-    WRONG_VERSION_TEST = Declared("wrong_version_test", Default.ERROR, Topic.PLAYBOOKS)
-    """A `version` test has an unknown operator, or an unquoted number that loses its trailing
-    zero. For example, `is version(1.10, '>=')` compares with 1.1.
-
-    **Fix:** Correct the operator, or write `'1.10'` in quotes.
     """
 
     HOST_KEY_NOT_SAVED = Declared("host_key_not_saved", Default.WARN, Topic.SECRETS)
@@ -390,32 +362,18 @@ class Warn(WarningName):
     """
 
     BUNDLE_INCOMPLETE = Declared("bundle_incomplete", Default.WARN, Topic.RUNS)
-    """A file that a task needs may be missing from a bundle. For example, `src: "films/{{
-    facts.hostname | default('all') }}"` depends on the machine's facts, and `stage` does not
-    contact the machine.
+    """Something that a machine needs to apply a bundle may be missing:
 
-    **Fix:** Build the file name from inventory variables instead, or add the missing file.
+    - The name of a file depends on facts, as in `src: "videos/{{ facts.hostname }}"`, or a template
+      reads a value through `groups` or `hostvars` that the inventory does not have.
+    - A plugin may not start on the machine, or rejects the params of a task that may not run. For
+      example, the plugin has `import requests` without declaring that package, or it is built for
+      another platform, so that `stage` could not test it.
+    - The `preflight.pyz` next to the bundles is from an older release, or runs on only one of their
+      platforms. Stage each platform separately, with `-t` and its own `--bundle-output-dir`.
 
-    You also get this warning if a template reads a value through `groups` or `hostvars` that the
-    inventory does not have.
-    """
-
-    BUNDLED_PLUGIN_MAY_FAIL = Declared("bundled_plugin_may_fail", Default.WARN, Topic.RUNS)
-    """A plugin is in the bundle, but may not start on the machine. For example, the plugin has
-    `import requests` without declaring that package, or it is built for another platform, so that
-    `stage` could not test it.
-
-    **Fix:** Declare the plugin's dependencies, and try the bundle on one machine first.
-
-    You also get this warning if the plugin's schema rejects the params of a task that may not run,
-    such as a handler.
-    """
-
-    CHANGE_LIST_NOT_UPDATED = Declared("change_list_not_updated", Default.WARN, Topic.RUNS)
-    """preflight could not add an apply to the list that `preflight changes` shows. This warning
-    never fails a run.
-
-    **Fix:** [Repair the list](../guides/changes.md#repair-the-change-list).
+    **Fix:** Add what the message reports, stage again, and try the bundle on one machine first.
+    Build file names from inventory variables instead of facts.
     """
 
     CHANGES_NOT_KEPT = Declared("changes_not_kept", Default.ERROR, Topic.RUNS)
@@ -476,27 +434,6 @@ class Warn(WarningName):
     commands only warn. An empty `--skip-tags` is valid.
 
     **Fix:** In a script whose variable may be unset, write `--tags "${TAGS:-all}"`.
-    """
-
-    EMPTY_WAVE = Declared("empty_wave", Default.WARN, Topic.RUNS)
-    """The first wave, such as `canary` in `--waves canary,rest`, contains none of the selected
-    machines. One other machine goes first instead.
-
-    **Fix:** Begin the waves with a selected machine or group.
-    """
-
-    ENGINE_FOR_ONE_PLATFORM = Declared("engine_for_one_platform", Default.WARN, Topic.RUNS)
-    """You staged bundles for several platforms into one folder, but the copy of preflight in that
-    folder runs on only one of the platforms.
-
-    **Fix:** Stage each platform separately, with `-t` and its own `--bundle-output-dir`.
-    """
-
-    ENGINE_OUTDATED = Declared("engine_outdated", Default.WARN, Topic.RUNS)
-    """The `preflight.pyz` next to your new bundles is from an older release, and may fail to apply
-    them on the machine.
-
-    **Fix:** Stage again with the flag that the message shows.
     """
 
     FETCH_INCOMPLETE = Declared("fetch_incomplete", Default.WARN, Topic.RUNS)
@@ -600,9 +537,13 @@ class Warn(WarningName):
     """
 
     STATE_NOT_KEPT = Declared("state_not_kept", Default.WARN, Topic.RUNS)
-    """The controller cannot write to `.preflight/state`, for example because its disk is full. A
-    later run may then not know about a pending restart. You also get this warning if a machine
-    cannot record which Git-ignored files you applied.
+    """preflight cannot write one of its own records, for example because the disk is full:
+
+    - Without `.preflight/state`, a later run may not know about a pending restart.
+    - An apply is missing from `preflight changes` until you [repair the
+      list](../guides/changes.md#repair-the-change-list). This case never fails a run.
+    - The file for `--trace-wire` is incomplete.
+    - A machine cannot record which Git-ignored files you applied.
 
     **Fix:** Free some disk space, or correct the folder's permissions.
     """
@@ -634,13 +575,17 @@ class Warn(WarningName):
     """
 
     TARGET_LEFT_OUT = Declared("target_left_out", Default.WARN, Topic.RUNS)
-    """A machine that you may expect in this run is not included. For example, `-t shop` selects a
-    machine that is not among the playbook's `targets`, a machine is [out of
-    service](inventory.md#take-a-machine-out-of-service), or a retry skips a machine that was added
-    after the original run.
+    """A machine that you may expect in this run is not included:
 
-    **Fix:** Correct the playbook's `targets`, put the machine back in service, or use `apply`
-    instead of `retry`.
+    - `-t shop` selects a machine that is not among the playbook's `targets`.
+    - A machine is [out of service](inventory.md#take-a-machine-out-of-service), or needs a
+      connection that preflight does not support, such as `ansible_connection=docker`.
+    - No machine of the first wave, such as `canary` in `--waves canary,rest`, is selected. One
+      other machine goes first instead.
+    - A retry skips a machine that was added after the original run.
+
+    **Fix:** Correct the selection or the host that the message reports, or use `apply` instead of
+    `retry`.
     """
 
     TASK_REMOVED = Declared("task_removed", Default.WARN, Topic.RUNS)
@@ -982,13 +927,6 @@ class Warn(WarningName):
     in `player >player.log 2>&1 &`, or run the program as a service.
     """
 
-    CONDITION_NOT_EVALUATED = Declared("condition_not_evaluated", Default.ERROR, Topic.SYSTEM)
-    """`assert` was given a variable whose value is a condition, such as `"free > 10"`. The task
-    fails, because that string would always count as true.
-
-    **Fix:** Write the condition directly in the param `that`.
-    """
-
     CONSOLE_SIGNED_IN = Declared("console_signed_in", Default.WARN, Topic.SYSTEM)
     """Another account, such as `pi`, logs in automatically on a text or serial console. A visitor
     with a keyboard may reach that account's shell with Ctrl+Alt+F1.
@@ -1201,10 +1139,12 @@ class Warn(WarningName):
 
     UNEXPANDED_VARIABLE = Declared("unexpanded_variable", Default.ERROR, Topic.SYSTEM)
     """No shell expands `$PATH:/opt/bin` in `env`, or `$HOME/videos` in the `args` of a file tool
-    such as `mkdir`. The same applies to a variable in a `cron` task. In the `args` of other
-    programs, such as `ssh`, you get only a warning.
+    such as `mkdir`. The same applies to a variable in a `cron` task, and to a path such as
+    `~/exhibit` in the input of a built-in action. In the `args` of other programs, such as `ssh`,
+    you get only a warning.
 
-    **Fix:** Write `{{ env.PATH }}` instead of `$PATH`. In a `cron` task, write out the whole value.
+    **Fix:** Write `{{ env.PATH }}` instead of `$PATH`. In a `cron` task or an action's input, write
+    out the whole value.
     """
 
     APP_BACKGROUND_SERVER = Declared("app_background_server", Default.WARN, Topic.APPS)
@@ -1465,7 +1405,8 @@ class Warn(WarningName):
     """
 
     FROM_PLUGIN = Declared("from_plugin", Default.WARN, Topic.PLUGINS)
-    """A plugin has returned a warning of its own, such as `the lamp has 20 hours left`.
+    """A plugin has returned a warning of its own, such as `the lamp has 20 hours left`, or its
+    schema marks a param or a config key that you use as `deprecated`.
 
     **Fix:** Follow the plugin's message.
     """
@@ -1570,12 +1511,6 @@ class Warn(WarningName):
     **Fix:** Install uv and run `plugin fetch` again, or install the packages yourself.
     """
 
-    PLUGIN_PARAM_DEPRECATED = Declared("plugin_param_deprecated", Default.WARN, Topic.PLUGINS)
-    """A task uses a param or a config key that the plugin's schema marks as `deprecated`.
-
-    **Fix:** Use the replacement that the message or the plugin's documentation names.
-    """
-
     PLUGIN_PATH_UNDECLARED = Declared("plugin_path_undeclared", Default.GUARD, Topic.PLUGINS)
     """A value such as `source: videos` matches a file next to the task, but the plugin does not
     declare whether the param is a path. The plugin [could miss that
@@ -1622,13 +1557,6 @@ class Warn(WarningName):
     A helper file in the target's temporary folder, or in a direct subfolder, is allowed.
     """
 
-    WIRE_TRACE_INCOMPLETE = Declared("wire_trace_incomplete", Default.WARN, Topic.PLUGINS)
-    """preflight could not finish writing the file for `--trace-wire`, for example because the disk
-    is full.
-
-    **Fix:** Free some disk space, and record the run again.
-    """
-
 
 RETIRED = frozenset(
     {
@@ -1647,6 +1575,29 @@ RETIRED = frozenset(
 
 Only ``inline_template_tag`` still has an effect: see ``project/playbook/literal_tags.py``.
 """
+
+MERGED = {
+    "bundled_plugin_may_fail": Warn.BUNDLE_INCOMPLETE,
+    "change_list_not_updated": Warn.STATE_NOT_KEPT,
+    "condition_not_evaluated": Warn.CONSTANT_CONDITION,
+    "empty_wave": Warn.TARGET_LEFT_OUT,
+    "engine_for_one_platform": Warn.BUNDLE_INCOMPLETE,
+    "engine_outdated": Warn.BUNDLE_INCOMPLETE,
+    "host_left_out": Warn.TARGET_LEFT_OUT,
+    "joined_overrides": Warn.UNUSED_OVERRIDE,
+    "plugin_param_deprecated": Warn.FROM_PLUGIN,
+    "unexpanded_path": Warn.UNEXPANDED_VARIABLE,
+    "unknown_group": Warn.UNDEFINED_NAME,
+    "wire_trace_incomplete": Warn.STATE_NOT_KEPT,
+    "wrong_version_test": Warn.MISREAD_VALUE,
+}
+"""The names that have become part of another warning. To ignore one is to ignore that warning."""
+
+
+def with_successors(names: Iterable[str]) -> list[str]:
+    """Return the names of warnings, and those into which any of them were merged."""
+    names = list(names)
+    return [*names, *(MERGED[name].value for name in names if name in MERGED)]
 
 
 def script_warning(line: str) -> NamedWarning:

@@ -10,7 +10,7 @@ import msgspec
 
 from preflight.advice import Advice
 from preflight.errors import ConfigError, Problem, sort_problems
-from preflight.warnings.catalogue import Warn
+from preflight.warnings.catalogue import MERGED, Warn, with_successors
 from preflight.warnings.names import Default, NamedWarning, named_text
 
 Level: TypeAlias = Literal["ignore", "warn", "error"]
@@ -31,7 +31,7 @@ class WarningPolicy(msgspec.Struct, frozen=True):
 
     def ignoring(self, names: Iterable[str]) -> WarningPolicy:
         """Return this policy for a command whose ``--ignore-warning`` has given ``names``."""
-        by_run = self.ignored_by_run.union(names)
+        by_run = self.ignored_by_run.union(with_successors(names))
         levels = dict(self.levels)
         levels.update(dict.fromkeys(by_run, "ignore"))
         return msgspec.structs.replace(self, levels=levels, ignored_by_run=by_run, has_flag=True)
@@ -44,7 +44,11 @@ class WarningPolicy(msgspec.Struct, frozen=True):
         return may_refuse and self._level(name) == "error"
 
     def _level(self, name: str) -> Level | None:
-        return self.levels.get(name) or _DEFAULT_LEVELS.get(name)
+        if name in self.levels:
+            return self.levels[name]
+        # "error" is not inherited, because it would refuse cases that the old name never covered.
+        inherited = (level for old, level in self.levels.items() if MERGED.get(old) == name)
+        return next((level for level in inherited if level != "error"), _DEFAULT_LEVELS.get(name))
 
     def visible(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
         """Return the warnings that are not ignored, by line, and once for all their tasks."""

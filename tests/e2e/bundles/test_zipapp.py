@@ -155,9 +155,9 @@ def test_stage_warns_only_of_an_older_engine_that_it_leaves(tmp_path, monkeypatc
     stage = "stage", "site.yml", "--bundle-output-dir", "."
     warned = preflight(tmp_path, *stage)
     assert warned.code == 0
-    assert re.search("0.9.0.*again with --with-engine.*engine_outdated", warned.err)
+    assert re.search("0.9.0.*again with --with-engine.*bundle_incomplete", warned.err)
     (tmp_path / "apply.cmd").touch()
     assert "again with --python" in preflight(tmp_path, *stage).err
-    assert "engine_outdated" not in preflight(tmp_path, *stage, "--with-engine").err
+    assert "bundle_incomplete" not in preflight(tmp_path, *stage, "--with-engine").err
     monkeypatch.setattr("preflight.bundles.zipapp.__version__", "100.0.0")
     assert outdated_version(path) == __version__

@@ -114,7 +114,7 @@ tasks:
 
 @pytest.mark.parametrize("fault", ["damaged", "cannot use"])
 def test_a_broken_list_fails_no_run_and_loses_no_record(project, fault):
-    write_inventory(project, "lobby", warnings={"change_list_not_updated": "error"})
+    write_inventory(project, "lobby", warnings={"state_not_kept": "error"})
     apply(project, "one")
     path = database_path(project)
     if fault == "damaged":
@@ -122,13 +122,13 @@ def test_a_broken_list_fails_no_run_and_loses_no_record(project, fault):
     else:
         path.unlink()
         path.mkdir()
-    assert "change_list_not_updated" in apply(project, "two")
+    assert "state_not_kept" in apply(project, "two")
     assert records(project) == {"one", "two"}
     refused = preflight(project, "changes")
     assert (refused.code, fault in refused.err, str(path) in refused.err) == (2, True, True)
 
     shutil.move(path, project / "broken")
-    assert "change_list_not_updated" not in apply(project, "three")
+    assert "state_not_kept" not in apply(project, "three")
     assert (records(project), runs(project)) == ({"three"}, ["three", "two", "one"])
 
 
@@ -145,7 +145,7 @@ def test_python_without_sqlite_still_finishes_an_apply(project, tmp_path_factory
         )
 
     applied, listed = run("apply", "site.yml", "-etext=one"), run("changes")
-    assert (applied.returncode, "change_list_not_updated" in applied.stdout) == (0, True), applied
+    assert (applied.returncode, "state_not_kept" in applied.stdout) == (0, True), applied
     assert (listed.returncode, "no module sqlite3" in listed.stderr) == (2, True), listed
     assert len(runs(project)) == 1  # the record waited for a Python that has SQLite
 

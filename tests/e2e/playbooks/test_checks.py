@@ -50,7 +50,7 @@ def test_assert_never_passes_on_a_false_value(site, value):
 def test_output_is_never_evaluated_as_a_condition(site):
     read = {**sh("echo '1 == 2'"), "register": "read"}
     site.playbook(read, {"assert": {"that": "{{ read.stdout }}"}})
-    site.apply("--ignore-warning", "condition_not_evaluated")
+    site.apply("--ignore-warning", "constant_condition")
 
 
 @pytest.mark.parametrize(

@@ -94,7 +94,6 @@ def test_misread_names_draw_a_warning(tmp_path):
         "'lobbby' in target.groups": "no group 'lobbby'; did you mean 'lobby'?",
         "'cinema' in target.groups": "no group 'cinema': correct the name",
         "facts.os.version is version(22.10, '==')": "read as 22.1: write '22.10' in quotes",
-        "facts.os.version is version('12', '=>')": "version has no operator '=>'",
     }
     fine = [
         "env == 'prod' and target.port == 1",

@@ -129,7 +129,7 @@ def test_a_schema_without_its_capability_only_masks(folder, tmp_path, is_cached)
         entry.write_text(json.dumps(stored))
     outcome = traced(folder)
     assert (outcome.code, "only to mask" in outcome.out) == (0, True), outcome.out
-    assert "plugin_param_deprecated" not in outcome.out
+    assert "from_plugin" not in outcome.out
     assert_nowhere(folder, outcome, PIN, "Lark-9921-q")
     assert preflight(folder, "validate", "--strict", "site.yml").code == 0
     verified = preflight(folder, "plugin", "verify", "probe", "--params", json.dumps({"pin": PIN}))

@@ -76,7 +76,7 @@ def refusals(folder: Path, *overrides: str, **options) -> list[str]:
     ("name", "wrong", "right"),
     [
         (
-            "unknown_group",
+            "undefined_name",
             when("'prodution' not in target.groups"),
             when("'cafe' in target.groups"),
         ),
@@ -87,11 +87,11 @@ def refusals(folder: Path, *overrides: str, **options) -> list[str]:
             Case("{uses: own}", (), "{level: 3}"),
         ),
         ("unused_override", say("volume", "volme=3"), say("volume", "volumes=3")),
-        ("joined_overrides", say("port", "port=2 volume=3"), say("word", "word=a console=tty1")),
+        ("unused_override", say("port", "port=2 volume=3"), say("word", "word=a console=tty1")),
         ("undefined_name", say("facts.hostnme | default(1)"), when("port == 1 or volme")),
         ("value_is_text", say("zoom * 2"), say("pad * 8")),
         (
-            "wrong_version_test",
+            "misread_value",
             when("'1.5' is version(1.10, '>=')"),
             say("'1' is version('1.10', '>=')"),
         ),
@@ -242,7 +242,7 @@ def test_unexpanded_path_is_refused_on_any_host_that_runs_the_action(tmp_path: P
     use = "uses: preflight/git-sync, with: {repo: /none, dest: '{{ to }}'}"
     (tmp_path / "site.yml").write_text(f"tasks: [{{{use}}}]")
     outcome = preflight(tmp_path, "check", "site.yml")
-    assert (outcome.code, "--ignore-warning unexpanded_path" in outcome.err) == (2, True)
+    assert (outcome.code, "--ignore-warning unexpanded_variable" in outcome.err) == (2, True)
     (tmp_path / "site.yml").write_text(f"tasks: [{{{use}, when: to != '~/a'}}]")
     assert preflight(tmp_path, "validate", "site.yml").code == 0
 
@@ -255,7 +255,7 @@ def test_action_runs_only_with_a_path_that_needs_no_expansion(tmp_path: Path) ->
         inputs = f"{{repo: {repo}, dest: '{dest}'}}"
         write(tmp_path, Case(f"{{uses: preflight/linux-git-sync, with: {inputs}}}"))
         outcome = preflight(tmp_path, "apply", "site.yml", "-t", "here")
-        assert (outcome.code, "[unexpanded_path]" in outcome.err) == (code, code == 2), outcome
+        assert (outcome.code, "[unexpanded_variable]" in outcome.err) == (code, code == 2), outcome
         assert (tmp_path / "made").exists() is (code == 0)
     assert (tmp_path / "show~1/page").read_text() == "new"
 
@@ -266,5 +266,5 @@ def test_assert_fails_for_a_condition_in_a_variable(tmp_path: Path) -> None:
         tasks = f'[{{assert: {{that: "{condition}"}}}}, {{directory: {{path: {tmp_path}/made}}}}]'
         (tmp_path / "site.yml").write_text(f"vars: {VARS}\ntasks: {tasks}")
         outcome = preflight(tmp_path, "apply", "site.yml", "-t", "here")
-        assert (outcome.code, "[condition_not_evaluated]" in outcome.out) == (code, code == 1)
+        assert (outcome.code, "[constant_condition]" in outcome.out) == (code, code == 1)
         assert (tmp_path / "made").exists() is (code == 0)

@@ -129,12 +129,12 @@ GUARDS = {
     ),
     "secret as text": Guard(refusal("secret_as_text"), "pw=secret:db", "{# pw=secret:db #}"),
     "unknown group": Guard(
-        refusal("unknown_group"),
+        refusal("undefined_name"),
         "{{ 'prodution' in target.groups }}",
         "{{ 'production' in target.groups }}",
     ),
     "version test": Guard(
-        refusal("wrong_version_test"),
+        refusal("misread_value"),
         "{{ '1.5' is version(1.10, '>=') }}",
         "{{ '1.5' is version('1.10', '>=') }}",
     ),
@@ -151,7 +151,7 @@ GUARDS = {
         {"overrides": ("volme=3",)},
     ),
     "joined overrides": Guard(
-        refusal("joined_overrides"),
+        refusal("unused_override"),
         "{{ zoom | default(1) }}",
         options={"overrides": ("a=1 zoom=2",)},
     ),

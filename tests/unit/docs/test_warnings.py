@@ -9,7 +9,7 @@ import re
 
 import pytest
 
-from preflight.warnings import RETIRED, Warn, WarningPolicy
+from preflight.warnings import MERGED, RETIRED, Warn, WarningPolicy
 from preflight_tui.command.shared.docs.manual import entries_named
 from preflight_tui.command.shared.docs.warning_reference import descriptions
 
@@ -40,6 +40,7 @@ def test_every_warning_has_an_example(described: dict[Warn, str]) -> None:
 def test_no_name_is_declared_twice_or_retired() -> None:
     assert [name.upper() for name in Warn] == list(Warn.__members__)
     assert RETIRED.isdisjoint(Warn)
+    assert MERGED.keys().isdisjoint([*Warn, *RETIRED])
 
 
 @pytest.mark.tier("ci")

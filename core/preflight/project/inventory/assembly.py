@@ -312,7 +312,7 @@ class _Assembly:
                 self._problems += map(problem, violations(fields, HostEntry, templates=False))
         for cause, names in left_out.values():
             cause.message += f"; left out: {first_few(names, _MAX_LISTED)}"
-            self._warnings.append(Warn.HOST_LEFT_OUT.about(cause))
+            self._warnings.append(Warn.TARGET_LEFT_OUT.about(cause))
 
 
 def _ansible_problem(locations: dict[str, Locate], fallback: Locate, item: Violation) -> Problem:

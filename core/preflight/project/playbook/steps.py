@@ -36,6 +36,7 @@ from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import parse_duration
 from preflight.templating.tags import is_template
 from preflight.templating.template import check_template
+from preflight.warnings import with_successors
 
 _TEMPLATE = "content_template"  # in Preflight 1.0, the template text rather than a file name
 _NOT_A_PATH = re.compile(r"[\n=\"'<>|*?]|..:|^[^./\\]*\s[^./\\]*$")  # ignoring placeholders
@@ -173,7 +174,7 @@ class StepReader:
             on_change=_references(parsed.on_change),
             tags=split_names(parsed.tags),
             ignore_errors=parsed.ignore_errors,
-            ignored_warnings=split_names(parsed.ignore_warnings),
+            ignored_warnings=with_successors(split_names(parsed.ignore_warnings)),
             always=parsed.always,
             timeout=parse_duration(parsed.timeout) if parsed.timeout else None,
             retries=parsed.retries,

@@ -94,7 +94,7 @@ def rollout_warnings(plan: RolloutPlan) -> list[NamedWarning]:
     if any(wave.kind == "resumed" for wave in plan.waves):  # so others go first anyway
         return []
     return [
-        Warn.EMPTY_WAVE.saying(
+        Warn.TARGET_LEFT_OUT.saying(
             f"the wave {wave.name!r} has no target in this run, so one other target goes first: "
             "to choose which, begin the waves with a selected target or group"
         )

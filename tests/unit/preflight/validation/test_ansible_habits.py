@@ -38,14 +38,14 @@ def found(folder: Path, name: Warn, task: object, variables: object, *flags: str
         ("port=9090 workers=hunter2", 1),
         ("port=9090 other=1 optional=hunter2", 1),
         ("port=9090 db.name=hunter2", 1),
-        ("options=-a quiet=1", 0),
-        ("options=-a --workers=1", 0),
-        ("options='a workers=1'", 0),
-        ("options={{ dict(a=1, workers=1) }}", 0),
+        ("switches=-a quiet=1", 0),
+        ("switches=-a --workers=1", 0),
+        ("switches='a workers=1'", 0),
+        ("switches={{ dict(a=1, workers=1) }}", 0),
     ],
 )
 def test_joined_overrides(tmp_path: Path, flag: str, count: int) -> None:
     task, variables = say("{{ optional | d(1) }} quiet"), {"workers": 2, "db": {"name": "a"}}
-    warnings = found(tmp_path, Warn.JOINED_OVERRIDES, task, variables, flag)
+    warnings = found(tmp_path, Warn.UNUSED_OVERRIDE, task, variables, flag)
     assert len(warnings) == count
     assert "hunter2" not in "".join(warnings)
