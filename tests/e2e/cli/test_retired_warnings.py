@@ -56,7 +56,7 @@ def test_merged_name_makes_no_other_case_an_error() -> None:
 def test_record_with_an_old_name_opens(tmp_path: Path, name: str) -> None:
     _write(tmp_path, levels="undefined_name: warn", task_keys=_MISSPELT_GROUP)
     assert preflight(tmp_path, "apply", "site.yml").code == 0
-    for path in (tmp_path / ".preflight/runs").rglob("*.json*"):
+    for path in (tmp_path / ".preflight/runs").rglob("events.ndjson"):
         path.write_text(path.read_text().replace("undefined_name", name))
     outcome = preflight(tmp_path, "replay")
     assert (outcome.code, f"[{name}]" in outcome.out) == (0, True), outcome
