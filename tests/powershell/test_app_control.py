@@ -286,31 +286,6 @@ def test_hold_outlasts_a_slow_close_and_reports_a_kill(pwsh, tmp_path):
         assert output.result().startswith(expected)
 
 
-def test_deploy_warns_of_scripts_that_hide_crashes(pwsh, tmp_path):
-    shutil.copy(ACTIONS / "windows-app/hidden-crashes.ps1", tmp_path)
-    scripts = {
-        "loop.bat": b":again\r\nshow.exe\r\ngoto again\r\nrem the end\r\n",
-        "loop.ps1": b"while ($true) {\n  ./show.exe\n}\n",
-        "retry.bat": b":again\r\nping -n 1 nas || goto again\r\nshow.exe\r\n",
-        "retry.ps1": b"while ($true) { if (Test-Path x) { break } }\n./show.exe\n",
-        "server.cmd": b"start /b node server.js\r\nshow.exe\r\n",
-    }
-    status = b'1 {"format":2,"background":"12 34"}'
-    write_tree(tmp_path, {**scripts, "Preflight Apps/server.cmd/log/status": status})
-    lines = pwsh(
-        "function Get-NetTCPConnection {"
-        "4, 34 | % { @{ OwningProcess = $_; LocalPort = 80 * $_ } } };"
-        f"$env:ProgramFiles = $env:FOLDER = $PWD; '{' '.join(scripts)}'.Split() | "
-        "% { $env:APP = $env:COMMAND = $_; ./hidden-crashes.ps1 }"
-    ).splitlines()
-    assert [line.split()[1:3] for line in lines] == [
-        ["app_restarts_itself:", "loop.bat"],
-        ["app_restarts_itself:", "loop.ps1"],
-        ["app_background_server:", "server.cmd"],
-    ]
-    assert "'probe: 2720'" in lines[-1]
-
-
 @pytest.mark.tier("full")
 def test_firewall_loses_only_its_prompts_and_their_blocks_of_the_app(pwsh, tmp_path):
     kept = {

@@ -73,8 +73,6 @@ def by_target(events: list[Fields]) -> dict[object, list[Fields]]:
     """Group events by target, without the details that depend on timing."""
     grouped: dict[object, list[Fields]] = defaultdict(list)
     for event in events:
-        if event.get("kind") == "slow_start":
-            continue
         stable = {name: value for name, value in event.items() if name not in _VOLATILE_FIELDS}
         unbatched = [{**stable, "lines": [line]} for line in event.get("lines", ())]
         grouped[event.get("target")] += unbatched or [stable]

@@ -929,8 +929,8 @@ class PluginStderr(Event, frozen=True, kw_only=True, tag="plugin_stderr"):
 class PluginWarning(Event, frozen=True, kw_only=True, tag="plugin_warning"):
     """A non-fatal problem with a plugin.
 
-    ``kind``: protocol_violation, large_message, stdout_noise, slow_start, world_writable,
-    left_behind, bad_schema or unpinned. ``code`` is the name of the warning.
+    ``kind``: protocol_violation, large_message, stdout_noise, world_writable, left_behind,
+    bad_schema or unpinned. ``code`` is the name of the warning.
     """
 
     plugin: str

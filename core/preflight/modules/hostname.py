@@ -11,7 +11,9 @@ The new name takes effect immediately, and is saved in `/etc/hostname`. If the n
 from `/etc/hosts`, the task adds or updates the line for `127.0.1.1`. Aliases on that line are kept.
 
 Raspberry Pi OS and Ubuntu Server have cloud-init, which can restore the old name at each boot. To
-prevent that, the task writes `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`.
+prevent that, the task writes `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`. The
+keys `preserve_hostname: false` and `fqdn` in cloud-init's user-data override that file, so remove
+them.
 
 ## Rename a Windows PC
 
@@ -39,7 +41,6 @@ from preflight.module_support.elevation import ALWAYS
 from preflight.module_support.params import bind
 from preflight.module_support.script_output import NEED, assign, expect, fields, flush
 from preflight.modules.file_writes.scripts import REPLACE_FILE
-from preflight.warnings import NamedWarning, Warn
 
 _LABEL = r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
 _HostName = Annotated[
@@ -51,18 +52,12 @@ _HostName = Annotated[
     ),
 ]
 _CLOUD_INIT = "/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg"
-_USER_DATA = "/var/lib/cloud/instance/user-data.txt"
 _INSPECT = r"""
 need awk
 [ "$(uname -s)" = Linux ] || { echo "only Linux and Windows are supported" >&2; exit 1; }
 echo "running=$(uname -n)"
 [ ! -d "${cloud_init%/*}" ] ||
   echo "cloud_init=$(sed -n 's/^fqdn: "\(.*\)"$/\1/p' "$cloud_init" 2>/dev/null)"
-[ -e /etc/cloud/cloud-init.disabled ] || [ ! -r "$user_data" ] || awk -v name="$name" '
-  { gsub(/["\047\r]/, "") }
-  /^preserve_hostname:/ && tolower($2) ~ /^(false|no)$/ { print "override=preserve_hostname" }
-  /^fqdn:/ && index($2 ".", name ".") != 1 { print "override=fqdn" }
-' "$user_data"
 [ ! -e /etc/hostname ] || awk 'NF && !/^#/ { print "saved=" $1; exit }' /etc/hostname || exit 1
 [ ! -e /etc/hosts ] || awk -v name="$name" '
   $1 == "127.0.1.1" && !seen++ { print "hosts_line=" $0; next }
@@ -101,7 +96,6 @@ class HostNames(msgspec.Struct, frozen=True, kw_only=True):
     hosts_line: str = ""  # the first line for 127.0.1.1
     other_address: str = ""  # set if another line lists the requested name
     cloud_init: str | None = None  # the name that cloud-init was told to keep, if it is installed
-    override: str = ""  # a key of its user-data that takes precedence over that
 
 
 class HostnameModule(PosixModule[HostnameParams, HostNames]):
@@ -118,9 +112,7 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
         return [path_resource("/etc/hostname"), path_resource("/etc/hosts")]
 
     def inspect_script(self, params: HostnameParams, _ctx: TaskContext) -> str:
-        return (
-            NEED + assign(name=params.name, cloud_init=_CLOUD_INIT, user_data=_USER_DATA) + _INSPECT
-        )
+        return NEED + assign(name=params.name, cloud_init=_CLOUD_INIT) + _INSPECT
 
     def parse(self, _params: HostnameParams, result: ExecResult) -> HostNames:
         expect(result, "cannot inspect the host name")
@@ -134,18 +126,6 @@ class HostnameModule(PosixModule[HostnameParams, HostNames]):
         if names.cloud_init is not None:
             changes += changed(_CLOUD_INIT, names.cloud_init or None, params.name)
         return Diff(changes=changes)
-
-    def warnings(
-        self, _params: HostnameParams, names: HostNames, diff: Diff, _ctx: TaskContext
-    ) -> list[NamedWarning]:
-        if not (diff.changes and names.override):
-            return []
-        fix = f"remove {names.override} from its user-data"
-        return [
-            Warn.HOSTNAME_MAY_REVERT.saying(
-                f"cloud-init may restore the old name at the next boot: {fix}"
-            )
-        ]
 
     async def change(
         self, params: HostnameParams, names: HostNames, _diff: Diff, ctx: TaskContext

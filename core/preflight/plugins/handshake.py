@@ -96,14 +96,9 @@ async def perform_handshake(
 
 async def _request(connection: PluginConnection, method: str, params: bytes) -> msgspec.Raw:
     """Send a startup request. Raises TimeoutError after ``init_timeout``."""
-    loop, delay = asyncio.get_running_loop(), timeouts.SLOW_START_S
-    warning = loop.call_later(delay, connection.warnings.slow_start, method, delay)
-    try:
-        call = connection.peer.start(method, params)
-        # Accept a response that has arrived, even if a busy host sees it after the timeout.
-        await asyncio.wait([call.response], timeout=connection.settings.init_timeout)
-    finally:
-        warning.cancel()
+    call = connection.peer.start(method, params)
+    # Accept a response that has arrived, even if a busy host sees it after the timeout.
+    await asyncio.wait([call.response], timeout=connection.settings.init_timeout)
     if not call.response.done():
         raise TimeoutError
     return call.response.result()

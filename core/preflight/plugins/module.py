@@ -227,7 +227,7 @@ class PluginModule:
             ctx.report_progress(line)
         problem = "crashed" if has_crashed else "sent a message that was too large"
         ctx.warn(
-            Warn.PLUGIN_BATCH_INTERRUPTED.saying(
+            Warn.PLUGIN_PROTOCOL_VIOLATION.saying(
                 f"plugin {self._plugin.name} {problem} in apply_batch, so each item without a "
                 "result is checked again, and applied only if it still needs a change"
             )

@@ -1,7 +1,7 @@
 """The fixed timeouts of a plugin process, in seconds. See docs/plugins/protocol.md."""
 
 SLOW_START_S = 5.0
-"""The time without a handshake response after which a warning appears."""
+"""The time after which the operator is told that preflight is waiting for a plugin to start."""
 
 CANCEL_WRITE_S = 0.25
 """The time to write a cancel, after which the plugin gets a signal instead."""

@@ -19,8 +19,7 @@ _NAMES = {  # by the kind of the event
     "large_message": Warn.PLUGIN_LARGE_MESSAGE,
     "left_behind": Warn.PLUGIN_LEFT_PROCESSES,
     "protocol_violation": Warn.PLUGIN_PROTOCOL_VIOLATION,
-    "slow_start": Warn.PLUGIN_SLOW_START,
-    "stdout_noise": Warn.PLUGIN_STDOUT_NOISE,
+    "stdout_noise": Warn.PLUGIN_PROTOCOL_VIOLATION,
     "unpinned": Warn.PLUGIN_FILES_UNPINNED,
     "world_writable": Warn.PLUGIN_WORLD_WRITABLE,
 }
@@ -62,10 +61,6 @@ class Warnings:
     def warn(self, message: str) -> None:
         """Warn about an inconsistent response."""
         self._count("protocol_violation", "inconsistent responses", message)
-
-    def slow_start(self, method: str, after_s: float) -> None:
-        """Warn about a slow response to ``initialize`` or ``configure``."""
-        self._show("slow_start", f"no response to {method} after {after_s:.0f} s")
 
     def world_writable(self, path: str) -> None:
         """Warn that any user can modify the plugin."""

@@ -46,12 +46,6 @@ def fold_name(name: str, dest: Tree) -> str:
     return (unicodedata.normalize("NFC", name) if dest.naming == "caseless" else name).lower()
 
 
-def is_decomposed(name: str) -> bool:
-    """Return whether an entry's own name has a letter and its accent as separate characters."""
-    base = name.rpartition("/")[2]
-    return len(unicodedata.normalize("NFC", base)) < len(base)
-
-
 def _problem(name: str, base: str, dest: Tree) -> str:
     if _CONTROL.search(base):
         return "contains a control character or is not valid Unicode"

@@ -649,21 +649,6 @@ class Warn(WarningName):
     earlier task.
     """
 
-    CHECKOUT_OWNED_BY_ROOT = Declared("checkout_owned_by_root", Default.WARN, Topic.FILES)
-    """`preflight/linux-git-sync` ran as root and cloned into a user's home directory, such as
-    `/home/kiosk/app`, so that user cannot write to the clone.
-
-    **Fix:** Give the clone to the user with `chown -R`, and run the action with
-    `become: {user: kiosk}`.
-    """
-
-    DECOMPOSED_NAME = Declared("decomposed_name", Default.WARN, Topic.FILES)
-    """The name of a synced file stores `ö` as `o` plus a combining accent, as the macOS Finder
-    does. A web page on Linux or Windows may not find the file.
-
-    **Fix:** Rename the file without accents.
-    """
-
     DOWNLOAD_IS_WEB_PAGE = Declared("download_is_web_page", Default.GUARD, Topic.FILES)
     """The server has sent a web page, such as a login form, instead of a file such as `player.zip`
     or a file with an executable `mode`. The task fails. If a page could have the name in `dest`,
@@ -954,13 +939,6 @@ class Warn(WarningName):
     **Fix:** Follow the script's message.
     """
 
-    HOSTNAME_MAY_REVERT = Declared("hostname_may_revert", Default.WARN, Topic.SYSTEM)
-    """cloud-init sets the host name at each boot, from a key such as `hostname:` in its user-data,
-    which may undo the task's change.
-
-    **Fix:** Remove that key from the user-data.
-    """
-
     INCOMPLETE_DIFF = Declared("incomplete_diff", Default.WARN, Topic.SYSTEM)
     """A dry run could not ask apt or dnf what else `system_package` would install or remove. The
     apply may therefore change more than the check shows.
@@ -1147,13 +1125,6 @@ class Warn(WarningName):
     out the whole value.
     """
 
-    APP_BACKGROUND_SERVER = Declared("app_background_server", Default.WARN, Topic.APPS)
-    """An app's start script has a line such as `node server.js &`, and that server listens on a
-    port. If only the server crashes, the app keeps running, so nobody would notice.
-
-    **Fix:** Set the input `probe` to the server's port, or make the server a separate app.
-    """
-
     APP_CANNOT_WRITE = Declared("app_cannot_write", Default.WARN, Topic.APPS)
     """Another account owns an app's folder, or owns files that were in the folder before the first
     deploy. The app may therefore be unable to save its data.
@@ -1179,35 +1150,14 @@ class Warn(WarningName):
     the machine's version to `FOLDER.saved`.
     """
 
-    APP_EXCLUDED_FILES_STAY = Declared("app_excluded_files_stay", Default.WARN, Topic.APPS)
-    """An earlier build deployed files that now match a pattern such as `exclude: [tests/]`.
-    preflight never removes an excluded file, so those files stay on the machine.
-
-    **Fix:** If the files cause problems, delete them with a task.
-    """
-
-    APP_EXIT_CODE_LOST = Declared("app_exit_code_lost", Default.WARN, Topic.APPS)
-    """An app's start script ends with a line such as `./show | tee show.log`. The script then
-    exits with 0 even after a crash, so the launcher restarts the app, but the health check does not
-    notice the crash.
-
-    **Fix:** Write `exec ./show` instead, since the launcher already [keeps a
-    log](apps.md#find-an-apps-log-file).
-    """
-
     APP_KILLED = Declared("app_killed", Default.WARN, Topic.APPS)
     """preflight asked an app to close, and killed the app because it was still running after the
     timeout. A file that the app was saving may be incomplete.
 
     **Fix:** Give the app more time, as in `stop_timeout: 30`. For the browser and a kiosk's player,
     the timeout cannot be changed.
-    """
 
-    APP_LINK_LEAVES_BUILD = Declared("app_link_leaves_build", Default.WARN, Topic.APPS)
-    """A build contains a link to a file outside the build, such as `venv/bin/python` pointing to
-    `/usr/bin/python3`. The link works only if the machine has that file.
-
-    **Fix:** Install the file on the machine, or put it into the build.
+    If the message says that the browser did not exit even then, restart the machine.
     """
 
     APP_OTHER_COPY = Declared("app_other_copy", Default.WARN, Topic.APPS)
@@ -1225,14 +1175,6 @@ class Warn(WarningName):
     **Fix:** Correct the problem in the message. Export a video that stutters at a lower resolution.
     """
 
-    APP_RESTARTS_ITSELF = Declared("app_restarts_itself", Default.WARN, Topic.APPS)
-    """An app's start script has an endless loop, such as `while true; do ./show; done`. The script
-    then never exits, so crashes of the program can go unnoticed.
-
-    **Fix:** Remove the loop, because the launcher restarts the program. If the script needs its
-    loop to repeat a playlist, ignore this warning.
-    """
-
     APP_UNKNOWN = Declared("app_unknown", Default.WARN, Topic.APPS)
     """A `sync` or `archive` task has a param such as `app: shwo`, but the machine has no app of
     that name. preflight closes no app while it replaces the files.
@@ -1247,31 +1189,12 @@ class Warn(WarningName):
     **Fix:** Delete the files that belong to an older build.
     """
 
-    BROWSER_ACCOUNT_MISSING = Declared("browser_account_missing", Default.WARN, Topic.APPS)
-    """`linux-browser` has an input such as `username: kisok`, but the machine has no such account.
-
-    **Fix:** Correct the name, or create the account.
-    """
-
     BROWSER_MISSING = Declared("browser_missing", Default.WARN, Topic.APPS)
-    """`linux-browser` is configured to start a program that is not installed, such as
-    `browser: chromum`.
+    """An input of `linux-browser` names a program, an account or a file that the machine does not
+    have, such as `browser: chromum`, `username: kisok` or `url: /srv/show/index.html`.
 
-    **Fix:** Correct `browser`, or set `package` to the package that provides the browser.
-    """
-
-    BROWSER_NOT_CLOSED = Declared("browser_not_closed", Default.WARN, Topic.APPS)
-    """With `restart: true`, the old browser process did not exit even after it was killed, so the
-    screen still shows the old page.
-
-    **Fix:** Restart the machine.
-    """
-
-    BROWSER_PAGE_MISSING = Declared("browser_page_missing", Default.WARN, Topic.APPS)
-    """The browser is configured to show a file that does not exist on the machine, such as
-    `url: /srv/show/index.html`.
-
-    **Fix:** Correct `url`, or copy the page to the machine.
+    **Fix:** Correct the input, or add what is missing in an earlier task. To install a browser, set
+    `package` to the package that provides it.
     """
 
     BROWSER_REPLACED = Declared("browser_replaced", Default.ERROR, Topic.APPS)
@@ -1318,6 +1241,9 @@ class Warn(WarningName):
 
     **Fix:** Apply again when the machine is online. For a machine that stays offline, pass
     `--skip-tags packages`.
+
+    You also get this warning if `hide_pointer: true` has no effect on an X11 desktop, because the
+    package `unclutter-xfixes` or `unclutter` is not installed.
     """
 
     KIOSK_HOURS_AMBIGUOUS = Declared("kiosk_hours_ambiguous", Default.ERROR, Topic.APPS)
@@ -1386,13 +1312,6 @@ class Warn(WarningName):
     test.
     """
 
-    POINTER_STAYS_VISIBLE = Declared("pointer_stays_visible", Default.WARN, Topic.APPS)
-    """Under X11, `hide_pointer: true` needs the program `unclutter`, which is not installed on the
-    machine.
-
-    **Fix:** Install the package `unclutter-xfixes` or `unclutter`.
-    """
-
     SLIDE_RULE_UNREAD = Declared("slide_rule_unread", Default.WARN, Topic.APPS)
     """In a [slideshow](../guides/slideshow.md), the name of a file or folder has square brackets
     that do not contain a valid schedule, such as `[untill 2027-03-14]` or `[1]`. The kiosk does not
@@ -1427,13 +1346,6 @@ class Warn(WarningName):
     If only a pattern in the schema is invalid, preflight ignores just that pattern.
 
     **Fix:** Correct the schema, and test it with `plugin verify NAME`.
-    """
-
-    PLUGIN_BATCH_INTERRUPTED = Declared("plugin_batch_interrupted", Default.WARN, Topic.PLUGINS)
-    """A plugin crashed in its `apply_batch`, or sent a message that was too large. preflight
-    [checks each unreported item again](../plugins/sdk.md#handle-the-items-of-a-loop-in-a-batch).
-
-    **Fix:** Tell the plugin's author.
     """
 
     PLUGIN_CANNOT_START = Declared("plugin_cannot_start", Default.ERROR, Topic.PLUGINS)
@@ -1522,24 +1434,14 @@ class Warn(WarningName):
     """
 
     PLUGIN_PROTOCOL_VIOLATION = Declared("plugin_protocol_violation", Default.WARN, Topic.PLUGINS)
-    """A plugin has sent something that the protocol does not allow, such as two answers to one
-    call.
+    """A plugin has done something that the protocol does not allow. For example, it has printed
+    `connecting…` on stdout, which is reserved for the protocol, or has answered one call twice.
 
-    **Fix:** Run `plugin verify NAME`, and tell the plugin's author.
-    """
+    **Fix:** Run `plugin verify NAME`, and tell the plugin's author. A plugin must print its own
+    text to stderr.
 
-    PLUGIN_SLOW_START = Declared("plugin_slow_start", Default.WARN, Topic.PLUGINS)
-    """A plugin has not answered within five seconds of starting. The plugin may be waiting for
-    input, or for a server.
-
-    **Fix:** Move slow work from the plugin's start-up into its `check`.
-    """
-
-    PLUGIN_STDOUT_NOISE = Declared("plugin_stdout_noise", Default.WARN, Topic.PLUGINS)
-    """A plugin has printed a line such as `connecting…` on stdout, which is reserved for the
-    protocol.
-
-    **Fix:** Print to stderr instead.
+    If a plugin crashes in its `apply_batch`, or sends a message that is too large there, preflight
+    [checks each unreported item again](../plugins/sdk.md#handle-the-items-of-a-loop-in-a-batch).
     """
 
     PLUGIN_WORLD_WRITABLE = Declared("plugin_world_writable", Default.WARN, Topic.PLUGINS)
@@ -1560,12 +1462,27 @@ class Warn(WarningName):
 
 RETIRED = frozenset(
     {
+        "app_background_server",
+        "app_excluded_files_stay",
+        "app_exit_code_lost",
+        "app_link_leaves_build",
+        "app_restarts_itself",
+        "browser_account_missing",
+        "browser_not_closed",
+        "browser_page_missing",
         "changed_variable",
+        "checkout_owned_by_root",
+        "decomposed_name",
         "firewall_settings_lost",
         "hidden_by_builtin",
+        "hostname_may_revert",
         "inline_template_tag",
         "line_in_match_block",
         "never_tag",
+        "plugin_batch_interrupted",
+        "plugin_slow_start",
+        "plugin_stdout_noise",
+        "pointer_stays_visible",
         "script_error_ignored",
         "shebang_ignored",
         "source_in_current_folder",
@@ -1601,7 +1518,10 @@ def with_successors(names: Iterable[str]) -> list[str]:
 
 
 def script_warning(line: str) -> NamedWarning:
-    """Return the warning that a script on a target gives as ``NAME: TEXT``, or as any text."""
+    """Return the warning that a script on a target gives as ``NAME: TEXT``, or as any text.
+
+    A retired name, which a script in an old bundle may print, counts as part of the text.
+    """
     name, _, text = line.partition(": ")
     if text and name in set(Warn):
         return Warn(name).saying(text)

@@ -139,9 +139,7 @@ def test_stick_configures_a_kiosk_across_a_restart(wine, project, tmp_path):
     runs = [list(map(json.loads, record.read_text().splitlines())) for record in records]
     warned = [[e["task"] for e in events if e.get("level") == "warning"] for events in runs]
     assert warned == [[], [], []]
-    # On a busy machine, Python takes long enough in Wine for the plugin to be reported as slow.
-    is_slow = any(event.get("kind") == "slow_start" for event in runs[-1])
-    assert f"4 ok, 3 changed; {'1 warning; ' if is_slow else ''}exit 0" in replayed.out
+    assert "4 ok, 3 changed; exit 0" in replayed.out
 
 
 @pytest.mark.tier("full")

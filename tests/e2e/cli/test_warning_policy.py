@@ -190,6 +190,17 @@ def test_bundle_keeps_the_decisions_of_its_project_and_tasks(tmp_path):
     assert ((tmp_path / "page").exists(), (tmp_path / "made").exists()) == (True, True)
 
 
+def test_bundle_runs_although_it_lists_a_retired_name_and_its_script_prints_one(tmp_path):
+    retired = "app_restarts_itself"
+    script = _script(tmp_path, warns_in="check", text=f"{retired}: endless loop")
+    _project(tmp_path, [script], f"{{{retired}: error}}")
+    assert preflight(tmp_path, "stage", "site.yml", "-t", "pc1").code == 0
+    (bundle,) = tmp_path.rglob("*pc1*.zip")
+    outcome = preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "pc1")
+    assert (outcome.code, (tmp_path / "made").exists()) == (0, True)
+    assert f"{retired}: endless loop [from_script]" in outcome.out
+
+
 def test_misspelt_name_gets_a_suggestion(tmp_path):
     expected = f"unknown warning 'lost_backslashs'; did you mean '{_TAG}'?"
     _project(tmp_path, [_page(tmp_path)], "{lost_backslashs: error}")

@@ -787,7 +787,7 @@ def test_git_sync_follows_submodules(kiosk):
     assert not (dest / "a theme").exists()
 
 
-def test_git_sync_reports_lfs_placeholders_and_a_home(kiosk):
+def test_git_sync_reports_lfs_placeholders_and_hands_over_new_parents(kiosk):
     repo, home = kiosk.folder / "repo", kiosk.folder / "home/kiosk"
     home.mkdir(parents=True)
     os.chown(home, 4321, 4321)
@@ -796,7 +796,7 @@ def test_git_sync_reports_lfs_placeholders_and_a_home(kiosk):
     (kiosk.etc / "gitconfig").write_text("")
     kiosk.program("git-lfs", "exit 1")
     kiosk.write("linux-git-sync", {"repo": repo, "dest": home / ".local/show"})
-    assert "belongs to root" in kiosk.preflight("apply", 0, "--ignore-warning", "lfs_pointer")
+    kiosk.preflight("apply", 0, "--ignore-warning", "lfs_pointer")
     assert "install the package git-lfs" in kiosk.preflight("check", 1)
     assert (home / ".local").stat().st_uid == 4321
 

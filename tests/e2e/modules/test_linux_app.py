@@ -687,9 +687,9 @@ def test_script_that_kills_its_process_group_spares_the_launcher(exhibit):
 
 
 @pytest.mark.tier("full")
-def test_closed_exhibit_passes_a_restart_and_its_piped_script_is_warned_of(exhibit):
-    exhibit.build("1", start=b"#!/bin/sh\nsh ./app 2>&1 | tee -a app.log\n")
-    assert "[app_exit_code_lost]" in exhibit.deploy(state="stopped")
+def test_closed_exhibit_passes_a_restart(exhibit):
+    exhibit.build("1")
+    exhibit.deploy(state="stopped")
     assert exhibit.control("restart", "show") == (0, "show is stopped, as the playbook says\n")
     assert exhibit.starts() == []
 
@@ -799,28 +799,18 @@ def free_port():
 
 @pytest.mark.tier("full")
 @needs_node
-def test_deploy_warns_of_a_background_server_and_a_probe_watches_it(exhibit):
+def test_probe_watches_a_background_server(exhibit):
     port = free_port()
     start = f'#!/bin/sh\nnode server.js {port} & echo "1 $!" >>~/starts\nexec sleep 600\n'
     exhibit.build("1", start=start.encode(), **{"server.js": SERVER})
     exhibit.deploy()
-    wait_until(lambda: f"set 'probe: {port}'" in exhibit.preflight("check", 0), poll_s=1)
-    assert "app_background_server" not in exhibit.deploy(probe=port, state="stopped")
+    exhibit.has_run("1")
+    exhibit.deploy(probe=port, state="stopped")
     exhibit.start_with(HEALTHY_S=0, TRY_S=1, PROBE_S=2, FAULT_S=0)
     exhibit.wait_for_status("healthy", 0)
     kill_and_wait(exhibit.has_run("1 1"))
     exhibit.has_run("1 1 1")
     assert "(its probe failed)" in exhibit.control("health", "show")[1]
-
-
-@pytest.mark.tier("full")
-def test_deploy_warns_once_of_an_endless_loop(exhibit):
-    exhibit.build("1", start=b"#!/bin/sh\nwhile true; do\n  sleep 600\ndone\n")
-    assert "[app_restarts_itself]" in exhibit.deploy()
-    assert "warning" not in exhibit.deploy()
-    helpers = "while true; do sleep 600; done &\nunclutter &\n"
-    exhibit.build("1", start=f"#!/bin/sh\n{helpers}exec sleep 600\n".encode())
-    assert "warning" not in exhibit.deploy()
 
 
 @pytest.mark.tier("full")

@@ -233,7 +233,7 @@ def test_own_apply_batch_gets_its_items_together_and_registers_their_results(tmp
     ("bug", "cause", "warning"),
     [
         ("{}['typo']", "KeyError: 'typo'", "from_plugin"),
-        ("__import__('os')._exit(9)", "9", "plugin_batch_interrupted"),
+        ("__import__('os')._exit(9)", "9", "plugin_protocol_violation"),
     ],
 )
 @pytest.mark.parametrize(

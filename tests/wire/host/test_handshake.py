@@ -293,7 +293,6 @@ async def test_silent_plugin_times_out(tmp_path: Path) -> None:
     ):
         assert part in failure.message
     assert not is_alive(spawned.pid)
-    assert "no response to initialize" in harness.warnings("slow_start")[0]
     assert b"cancel" not in plugin.received
 
 

@@ -184,19 +184,6 @@ tasks:
       env: {NAME: "{{ name }}"}
       args: [-c, '/usr/local/bin/preflight-app other-copies "$NAME" 2>&1 | sed -n "/^preflight-warning: /p" >&2']
 
-  - name: Look for a script that hides crashes
-    when: [*installs, not probe]
-    read_only: true
-    ignore_errors: true
-    shell:
-      cmd: sh
-      env:
-        NAME: "{{ name }}"
-        PROGRAM: "{{ command }}"
-        FOLDER: "{{ folder or '/opt/' ~ name }}"
-        DUE: "{{ copied.changed or unpacked.changed or settings.changed }}"
-      args: [-c, {_inline: steps/hidden-crashes.sh}]
-
   - name: Remove
     when: state == 'absent'
     shell:

@@ -93,7 +93,7 @@ tasks:
         - -c
         - |
           id -u -- "$ACCOUNT" 2>/dev/null && exit
-          echo "preflight-missing: browser_account_missing: there is no account $ACCOUNT: unless a task creates it, check username" >&2
+          echo "preflight-missing: browser_missing: there is no account $ACCOUNT: unless a task creates it, check username" >&2
 
   # A later task may write it.
   - name: Look for the page
@@ -108,7 +108,7 @@ tasks:
         - -c
         - |
           [ ! -e "$PAGE" ] || exit 0
-          echo "preflight-missing: browser_page_missing: there is no file $PAGE, so the browser will show an error: check url" >&2
+          echo "preflight-missing: browser_missing: there is no file $PAGE, so the browser will show an error: check url" >&2
 
   - name: Check that the running browser can be replaced
     when: restart

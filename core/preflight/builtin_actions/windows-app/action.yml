@@ -134,18 +134,6 @@ tasks:
         VERB: "{{ 'start-afresh' if state == 'restarted' else 'start' }}"
         CHANGED: "{{ settings.changed or variables.changed }}"
 
-  - name: Look for a script that hides crashes
-    when:
-      - *installs
-      - not probe
-      - command is not search('(?i)[.](exe|jar)$')
-      - copied.changed or unpacked.changed or settings.changed
-    read_only: true
-    ignore_errors: true
-    powershell:
-      file: hidden-crashes.ps1
-      env: {APP: "{{ name }}", FOLDER: *folder, COMMAND: "{{ command }}"}
-
   - name: Remove it from the desktop
     when: state == 'absent'
     scheduled_task: {path: Preflight, name: "{{ name }}", ensure: absent}

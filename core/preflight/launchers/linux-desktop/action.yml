@@ -95,7 +95,7 @@ tasks:
         - -c
         - |
           command -v unclutter-xfixes || command -v unclutter && exit
-          echo "preflight-missing: pointer_stays_visible: neither unclutter-xfixes nor unclutter is installed, so the pointer stays visible" >&2
+          echo "preflight-missing: kiosk_extras_missing: neither unclutter-xfixes nor unclutter is installed, so the pointer stays visible" >&2
 
   - name: Turn off GNOME's welcome screens
     _check_ahead: true

@@ -6,12 +6,9 @@ import glob
 import json
 from collections.abc import Iterator, Sequence, Set
 
-from preflight.modules.apps.manifest import Manifest
 from preflight.system.listing import first_few
-from preflight.transfers.excludes import Excludes
 from preflight.transfers.goal import Goal, Items
-from preflight.transfers.plan import SyncPlan
-from preflight.transfers.tree import Tree, parent_of, stays_inside, without_excluded
+from preflight.transfers.tree import Tree, parent_of, without_excluded
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_NAMED = 10
@@ -41,20 +38,14 @@ def saving_warning(
     )
 
 
-def build_warnings(
-    goal: Goal,
-    dest: Tree,
-    items: Items,
-    installed: Manifest,
-    plan: SyncPlan,
-    owner: str | None,
-    of_others: Set[str],
+def first_deploy_warnings(
+    goal: Goal, dest: Tree, items: Items, owner: str | None, of_others: Set[str]
 ) -> Iterator[NamedWarning]:
-    """Yield what is worth saying once: a later apply does not repeat it.
+    """Yield the warnings about the files that a folder has before its first deploy.
 
     ``of_others`` are the entries that the playbook's other tasks manage.
     """
-    if installed.is_empty and (unknown := _unknown_in_copy(goal, dest, items, of_others)):
+    if unknown := _unknown_in_copy(goal, dest, items, of_others):
         yield Warn.APP_UNKNOWN_FILES.saying(
             f"{goal.path} has files that are not in the build, and they stay: {_some(unknown)}; "
             "that is right for content, settings and saves, but not for parts of an older build"
@@ -65,20 +56,6 @@ def build_warnings(
                 f"some of the other files in {goal.path} do not belong to the app's account: "
                 f"{_some(foreign)}; use chown -R on those that the app must write"
             )
-    excludes, dropped = Excludes(goal.exclude), installed.found_in(dest).keys() - items.keys()
-    if released := sorted(
-        name
-        for name in dropped
-        if excludes.match(name, is_folder=dest.entries[name].kind != "file")
-    ):
-        yield Warn.APP_EXCLUDED_FILES_STAY.saying(
-            f"excluded files of an earlier build stay in {goal.path}: {_some(released)}"
-        )
-    if outside := [name for name, link in plan.links.items() if not stays_inside(name, link)]:
-        yield Warn.APP_LINK_LEAVES_BUILD.saying(
-            f"links lead out of the build: {_some(outside)}; "
-            f"the target must have what they name, such as {plan.links[outside[0]]}"
-        )
 
 
 def _unknown_in_copy(goal: Goal, dest: Tree, items: Items, of_others: Set[str]) -> list[str]:

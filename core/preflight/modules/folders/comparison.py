@@ -46,7 +46,7 @@ from preflight.module_support.paths.inspection import link_warnings
 from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read_manifest
 from preflight.modules.apps.stamps import stamped_files
-from preflight.modules.apps.warnings import build_warnings, saving_warning
+from preflight.modules.apps.warnings import first_deploy_warnings, saving_warning
 from preflight.modules.folders.action_checks import check_content_remains, judge_names
 from preflight.modules.folders.lfs import allow_pointers, lacking_content
 from preflight.modules.folders.saving import BackupCleanup, plan_savings
@@ -63,7 +63,6 @@ from preflight.transfers.folders import Commit
 from preflight.transfers.goal import Goal, Items
 from preflight.transfers.hashing import fill_digests
 from preflight.transfers.links import fill_links
-from preflight.transfers.names import is_decomposed
 from preflight.transfers.other_tasks import (
     managed_by_others,
     overwrite_warnings,
@@ -236,23 +235,22 @@ async def inspect_folder(
 
 def _warn_of_other_writers(found: Comparison, ctx: TaskContext) -> None:
     """Warn if the plan gets in the way of another task, or of the app that uses the folder."""
-    goal, dest, permissions, installed = found.goal, found.dest, found.permissions, found.installed
+    goal, dest, installed = found.goal, found.dest, found.installed
     for warning in overwrite_warnings(goal, found.plan.steps.moves.keys() & dest.entries, ctx):
         ctx.warn(warning)
-    if installed:
+    owner = found.permissions.owner
+    if installed and installed.is_empty:
         items = goal.select(dest)
-        of_others = managed_by_others(goal, items, dest, ctx) if installed.is_empty else set[str]()
-        for warning in build_warnings(
-            goal, dest, items, installed, found.plan, permissions.owner, of_others
-        ):
+        of_others = managed_by_others(goal, items, dest, ctx)
+        for warning in first_deploy_warnings(goal, dest, items, owner, of_others):
             ctx.warn(warning)
-    elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
+    elif not installed and goal.app and owner and _is_closed_to(owner, dest):
         fix = "give it to the app's account with chown -R"
         ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
 
 
 def _warn_of_steps(found: Comparison, ctx: TaskContext) -> None:
-    """Warn about the plan's removals, and about the names and permissions of what it writes."""
+    """Warn about the plan's removals, and about the permissions of what it writes."""
     goal, dest, permissions = found.goal, found.dest, found.permissions
     if goal.delete:
         for warning in shared_folder_warnings(goal, found.plan.steps.removals, ctx):
@@ -265,9 +263,6 @@ def _warn_of_steps(found: Comparison, ctx: TaskContext) -> None:
         )
         for warning in warnings:
             ctx.warn(warning)
-    decomposed = sorted(filter(is_decomposed, [*written, *found.plan.steps.directories]))
-    if decomposed and not goal.is_archive:
-        ctx.warn(_decomposed_warning(goal.origin, decomposed))
     if found.not_executable:
         ctx.warn(not_executable_warning(goal.path, found.not_executable))
 
@@ -302,13 +297,6 @@ def not_executable_warning(path: str, names: list[str]) -> NamedWarning:
     return Warn.NOT_EXECUTABLE.saying(
         f"executable in the source, but this task cannot make it so in {path}: "
         f"{first_few(names)}; run chmod +x there, or chmod -x in the source"
-    )
-
-
-def _decomposed_warning(source: str, names: list[str]) -> NamedWarning:
-    return Warn.DECOMPOSED_NAME.saying(
-        f"{source} has names with decomposed accents, which a page or playlist may not find on "
-        f"Linux or Windows: {first_few(names)}; rename them without accents"
     )
 
 

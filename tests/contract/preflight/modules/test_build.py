@@ -208,7 +208,7 @@ async def test_links_arrive_change_and_go(app, module):
     (build / "current").symlink_to("lib/1")
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", build / "venv"], check=True)
     await deploy(build)
-    assert "links lead out of the build: '/venv/bin/python" in app.warnings[0]
+    assert app.warnings == []
     subprocess.run([app.dest / "venv/bin/python", "-c", "import json"], check=True)
     build = app.build({"lib/2/cli": b"2", "bin/cli": b"2"})
     (build / "current").symlink_to("lib/2")
@@ -238,14 +238,14 @@ async def test_link_of_the_machine_is_kept_or_saved_but_never_followed(app):
     assert read_tree(disk) == {"film": b"1"}
 
 
-async def test_excluded_files_are_left_to_another_task_with_one_warning(app):
+async def test_excluded_files_are_left_to_another_task(app):
     app.build({"media/film": b"1", "a": b"0", "b": b"0"})
     await app.deploy()
     mine = {"a": b"1", "b": b"1"}
     write_tree(app.dest, mine | {"media/film": b"2"})
     app.build({"media/film": b"1", "a.pdb": b"", "a": b"0", "b": b"0"})
     await app.deploy(exclude=["*.pdb", "/media/"], keep=["a, /b"])
-    assert app.warnings == [f"excluded files of an earlier build stay in {app.dest}: '/media'"]
+    assert app.warnings == []
     app.build({})
     await app.deploy()
     assert files_in(app.dest) == {"start": b"go", "media/film": b"2", **mine}

@@ -43,9 +43,8 @@ def test_build_that_was_listed_with_litter_is_still_recorded():
     assert not installed.records(Manifest({"app": ["3"]}, "b 2"), goal)
 
 
-async def test_decomposed_name_is_copied_as_it_is_with_a_warning(bench, tmp_path):
-    for name, is_warned in ("B\u00e4r", False), ("Lo\u0308we", True):
-        write_tree(tmp_path / "src", {name: b"1"})
-        await bench.converge("sync", src="src", dest=f"{tmp_path}/out")
-        assert name in read_tree(tmp_path / "out")
-        assert ("decomposed accents" in str(bench.lines)) == is_warned
+async def test_decomposed_name_is_copied_as_it_is(bench, tmp_path):
+    files = {"B\u00e4r": b"1", "Lo\u0308we": b"2"}
+    write_tree(tmp_path / "src", files)
+    await bench.converge("sync", src="src", dest=f"{tmp_path}/out")
+    assert read_tree(tmp_path / "out") == files

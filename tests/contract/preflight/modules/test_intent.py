@@ -155,17 +155,6 @@ def test_what_cron_reads_differently(params, count):
     assert len(list(BUILTINS["cron"].lint(SimpleNamespace(params=params)))) == count
 
 
-@pytest.mark.parametrize(
-    ("text", "count"),
-    [("preserve_hostname: false", 1), ("fqdn: old.lan", 1), ("fqdn: 'lobby-7.lan'", 0)],
-)
-async def test_user_data_that_overrides_the_host_name(bench, warnings, monkeypatch, text, count):
-    (bench.folder / "user-data").write_text(f"#cloud-config\n{text}\n")
-    monkeypatch.setattr("preflight.modules.hostname._USER_DATA", f"{bench.folder}/user-data")
-    await bench.check("hostname", name="lobby-7")
-    assert len(warnings) == count
-
-
 @needs_root
 async def test_a_private_folder_of_root_in_a_home(bench, home, warnings):
     path = home / ".cache"

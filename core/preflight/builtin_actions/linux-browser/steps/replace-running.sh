@@ -49,4 +49,4 @@ for second in $(seq 0 90); do
   pkill -$signal -P "$(echo $running | tr ' ' ,)"
   sleep 1
 done
-echo "preflight-missing: browser_not_closed: the browser did not exit: restart the machine" >&2
+echo "preflight-missing: app_killed: the browser did not exit: restart the machine" >&2

@@ -232,7 +232,6 @@ create_dest() (
   heir=$(stat -c %u:%g .) top=$PWD
   home=$(getent passwd "${heir%:*}" | cut -d: -f6)
   case $top/ in */home/?* | "${home:-/home}"/*) ;; *) exit 0 ;; esac
-  warn checkout_owned_by_root "$SYNC_DEST is in an account's home, but belongs to root: if the account must write to it, clone it with become: {user: NAME}"
   cd / && cd -P -- "$SYNC_DEST" || exit
   while cd -P ..; do
     case $PWD in "$top"/*) chown "$heir" . ;; *) break ;; esac
