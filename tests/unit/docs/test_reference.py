@@ -69,7 +69,7 @@ def test_every_command_is_in_the_reference() -> None:
 
 def _anchors(page: Path) -> set[str]:
     """Return the anchors that GitHub generates for a page's headings."""
-    text = re.sub(r"^ *```.*?^ *```$", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
+    text = re.sub(r"^ *(`{3,}).*?^ *\1$", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
     headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
     return {re.sub(r"[^\w\- ]", "", entry).lower().replace(" ", "-") for entry in headings}
 
