@@ -8,7 +8,6 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TypeAlias
 
-from preflight.engine.project_warnings import project_warnings
 from preflight.engine.queries import read_action
 from preflight.engine.validation import all_errors, all_warnings
 from preflight.errors import ConfigError, Problem, sort_problems
@@ -16,7 +15,7 @@ from preflight.project.actions import name_of
 from preflight.project.inventory.loader import find_project
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.root import CONFIG_NAME, project_folder
-from preflight.warnings import NamedWarning, Warn
+from preflight.warnings import NamedWarning
 from preflight.warnings.names import with_name
 from preflight_tui.command.shared.flags import (
     add_output_flags,
@@ -87,9 +86,8 @@ def _validate_project(args: Namespace) -> _Result:
     project = find_project(args.playbook)
     policy = project.warning_policy.ignoring(args.ignore_warning)
     if project.watch_problems:
-        others = [each for each in project.warnings if each.name != Warn.INVALID_WATCH_SETTING]
-        raise policy.refusal(project.watch_problems, others)
-    warnings = policy.sift(project_warnings(project))
+        raise policy.refusal(project.watch_problems, project.warnings)
+    warnings = policy.sift(project.warnings)
     _report(f"{args.playbook}: ok; targets {len(project.hosts)}", warnings, args)
     return {"project": project.project, "targets": len(project.hosts)}, warnings
 
@@ -106,8 +104,6 @@ def _validate_playbook(args: Namespace) -> _Result:
         result += "; secrets not decrypted (no key)"
     if playbook.empty_reason:
         result = f"nothing to do: {playbook.empty_reason}"
-        if args.strict:  # a run warns about it
-            warnings.append(Warn.NOTHING_TO_DO.about(Problem(result, file=str(playbook.path))))
     warnings = prepared.warning_policy.sift(warnings)
     _report(f"{playbook.path}: {result}", warnings, args)
     return {

@@ -315,10 +315,6 @@ class Engine:
             )
         if not_masked:
             self._warnings.append(Warn.SECRET_UNREADABLE.saying(not_masked))
-        if prepared.playbook.empty_reason:
-            self._warnings.append(
-                Warn.NOTHING_TO_DO.saying(f"nothing to do: {prepared.playbook.empty_reason}")
-            )
         if self._waves.rollout is not None:
             self._warnings += rollout_warnings(self._waves.rollout)
             self._warnings += untested_handlers(self._plans)

@@ -26,7 +26,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 import msgspec
 
-from preflight.engine.project_warnings import confirmed, project_warnings
+from preflight.engine.project_warnings import confirmed
 from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutPlan
@@ -333,17 +333,14 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             secrets=self.vault.names,
             reads=self.reads,
         )
-        variables = self.plans[0].vars if self.plans else self.playbook.vars
-        of_project = project_warnings(
-            self.project, lambda column: self.reads.reads_variable(column, variables)
-        )
         if not (self.request.bundle or self.is_command):
             misread = self._confirmed(suspect_values(self.playbook, self.project))
             warnings += [warning for warning in misread if not warning.is_advisory]
             only_checks = self.request.dry_run and not self.saves_review
             duplicates = duplicate_addresses(plan.host for plan in self.plans)
             warnings += [warning.with_advisory(only_checks) for warning in duplicates]
-        return [*self._confirmed(of_project), *self.retry_warnings, *warnings, *lint_warnings]
+        of_project = self._confirmed(self.project.warnings)
+        return [*of_project, *self.retry_warnings, *warnings, *lint_warnings]
 
     def unnamed_controller(self) -> list[NamedWarning]:
         """Warn if a run would change the controller by accident. ``stage`` changes nothing."""

@@ -7,28 +7,17 @@ reached with another login, or if ``-t`` has the ambiguous name.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from preflight.errors import TargetUnreachable
 from preflight.plan.planner import TargetPlan
 from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.ansible_connection import field_of
-from preflight.project.inventory.hosts import Host, HostEntry
+from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, parse_selection, split_selectors
 from preflight.request import Request
 from preflight.validation.misread_values import hosts_that_read
 from preflight.warnings import NamedWarning, Warn
-
-
-def project_warnings(
-    project: Project, is_read: Callable[[str], bool] = lambda column: False
-) -> list[NamedWarning]:
-    """Return the project's own warnings, and one for each column that only seems to set a login."""
-    by_column: dict[str, NamedWarning] = {}
-    for cell in project.login_cells:
-        if cell.column not in by_column and not _ssh_config_may_set(cell.field, cell.host):
-            by_column[cell.column] = cell.warning
-    return [*project.warnings, *(by_column[name] for name in by_column if not is_read(name))]
 
 
 def confirmed(
@@ -76,7 +65,7 @@ def _is_selector(name: object, request: Request, project: Project) -> bool:
     return name in selectors or name in parse_selection(project, selectors).excluded
 
 
-def _ssh_config_may_set(field: str, host: HostEntry | Host) -> bool:
+def _ssh_config_may_set(field: str, host: Host) -> bool:
     """Return whether the user's ``ssh_config`` gives a host its address, port or user name."""
     if host.transport != "ssh" or not host.ssh_config:
         return False

@@ -48,11 +48,6 @@ _COMMENT = lazy_pattern(
 )
 # The start of a line that prints a message, up to a later word of that message.
 _IN_MESSAGE = lazy_pattern(r"(?i)\s*(?:echo|printf|logger|write-\w+)\s.*[^=\s]\s+")
-_TEMPLATE = lazy_pattern(r"\{\{.*?\}\}", re.DOTALL)
-_ACCOUNT_VARIABLE = lazy_pattern(
-    r"(?<![\w.])(?:facts\.)?env(?:\.|\[['\"])"
-    r"(HOME|USER|LOGNAME|USERNAME|USERPROFILE|APPDATA|LOCALAPPDATA)\b"
-)
 _PROCESSORS = PROCESSORS | {"i686": "386", "i386": "386"}
 
 
@@ -85,7 +80,6 @@ def lint_playbook(
     for task in playbook.tasks:
         inputs = [action.inputs.given for action in task.actions]
         yield from map(task.warning, _lost_backslashes([task.params, *inputs]))
-        yield from map(task.warning, _login_environment(task, reads))
         yield from map(task.warning, _module_warnings(task, playbook))
 
 
@@ -127,26 +121,6 @@ def _expression_warnings(
     texts += (Text(text, names) for text in _argument_texts(step) if is_template(text))
     for text in texts:
         yield from unknown_fields(text, results)
-
-
-def _login_environment(task: TaskSpec, reads: TaskReads) -> Iterator[NamedWarning]:
-    """Warn about ``env.HOME`` and its like in a task that runs as another ordinary account."""
-    if "share" in (task.become or {}):
-        return
-    user = (task.become or {}).get("user") or "root"
-    if user == "root":  # a task for root that names a home usually means the login's
-        return
-    texts = [text for step in (task, *task.actions) for text in _argument_texts(step)]
-    texts += (text.text for text in _outside_texts(task, reads) if text.file)
-    templates = " ".join(template for text in texts for template in _TEMPLATE.findall(text))
-    for name in dict.fromkeys(_ACCOUNT_VARIABLE.findall(templates)):
-        yield (
-            Warn.LOGIN_ENVIRONMENT.saying(
-                f"env.{name} belongs to the login account, not to the become user {user}: write "
-                f"that user's value out, or let a script read ${name} ($env:{name} in PowerShell); "
-                "if you mean the login's, put it into a variable"
-            )
-        )
 
 
 def _argument_texts(step: TaskSpec | Action) -> list[str]:

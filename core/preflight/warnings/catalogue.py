@@ -70,13 +70,6 @@ class Warn(WarningName):
     **Fix:** Rename the host or the group, or select the host with `-t host:lobby`.
     """
 
-    INVALID_WATCH_SETTING = Declared("invalid_watch_setting", Default.WARN, Topic.PROJECT)
-    """The key `watch` in `preflight.yml` has a mistake, such as the name of a group that does not
-    exist. Other commands still work, but [`watch`](../guides/watch.md) does not start.
-
-    **Fix:** Correct the line that the message reports.
-    """
-
     MISREAD_VALUE = Declared("misread_value", Default.ERROR, Topic.PROJECT)
     r"""A task gets a wrong result from a value that does not mean what it appears to mean:
 
@@ -111,13 +104,6 @@ class Warn(WarningName):
     """A spreadsheet of hosts has a row that looks like a sum, such as `Total,12`.
 
     **Fix:** Remove the row, or give it an address if it is a machine.
-    """
-
-    UNUSED_LOGIN_COLUMN = Declared("unused_login_column", Default.WARN, Topic.PROJECT)
-    """Your spreadsheet of hosts has a column such as `IP Address` or `User`. preflight treats that
-    column as an ordinary variable, and does not log in with it.
-
-    **Fix:** Put the values in a column named `address` or `username`.
     """
 
     VARS_FILE_IGNORED = Declared("vars_file_ignored", Default.ERROR, Topic.PROJECT)
@@ -192,13 +178,6 @@ class Warn(WarningName):
     skipped or is allowed to fail, and for an invalid input that an action might never read.
     """
 
-    LOGIN_ENVIRONMENT = Declared("login_environment", Default.WARN, Topic.PLAYBOOKS)
-    """A task with `become: {user: kiosk}` uses `{{ env.HOME }}`. That value is the home directory
-    of the account that preflight logs in to, not the home directory of `kiosk`.
-
-    **Fix:** Write the full path, as in `/home/kiosk`.
-    """
-
     LOST_BACKSLASHES = Declared("lost_backslashes", Default.ERROR, Topic.PLAYBOOKS)
     r"""In double quotes, YAML reads the `\t` of `"C:\temp"` as a tab.
 
@@ -217,12 +196,6 @@ class Warn(WarningName):
     Any other missing source fails `validate`, if the task has no condition or your variables make
     its condition true for all machines. If the condition depends on a fact or a registered result,
     only `check` can detect the missing file.
-    """
-
-    NOTHING_TO_DO = Declared("nothing_to_do", Default.WARN, Topic.PLAYBOOKS)
-    """The playbook has no tasks, as with `tasks: []`.
-
-    **Fix:** Check whether you passed the wrong file, or commented out the tasks.
     """
 
     PARAMS_NOT_VALIDATED = Declared("params_not_validated", Default.WARN, Topic.PLAYBOOKS)
@@ -1477,8 +1450,11 @@ RETIRED = frozenset(
         "hidden_by_builtin",
         "hostname_may_revert",
         "inline_template_tag",
+        "invalid_watch_setting",
         "line_in_match_block",
+        "login_environment",
         "never_tag",
+        "nothing_to_do",
         "plugin_batch_interrupted",
         "plugin_slow_start",
         "plugin_stdout_noise",
@@ -1486,6 +1462,7 @@ RETIRED = frozenset(
         "script_error_ignored",
         "shebang_ignored",
         "source_in_current_folder",
+        "unused_login_column",
     }
 )
 """The names of warnings that no longer exist. A project may still list them.

@@ -47,8 +47,10 @@ class WarningPolicy(msgspec.Struct, frozen=True):
         if name in self.levels:
             return self.levels[name]
         # "error" is not inherited, because it would refuse cases that the old name never covered.
-        inherited = (level for old, level in self.levels.items() if MERGED.get(old) == name)
-        return next((level for level in inherited if level != "error"), _DEFAULT_LEVELS.get(name))
+        for old_name, level in self.levels.items():
+            if MERGED.get(old_name) == name and level != "error":
+                return level
+        return _DEFAULT_LEVELS.get(name)
 
     def visible(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
         """Return the warnings that are not ignored, by line, and once for all their tasks."""

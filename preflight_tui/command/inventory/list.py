@@ -5,7 +5,6 @@ from __future__ import annotations
 from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
-from preflight.engine.project_warnings import project_warnings
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import Project, find_project, no_inventory_message, select
 from preflight_tui.command.shared.flags import add_output_flags
@@ -37,6 +36,6 @@ def project_with_inventory() -> Project:
     project = find_project(Path.cwd())
     if not project.has_inventory:
         raise ConfigError(no_inventory_message(project))
-    for warning in project.warning_policy.visible(project_warnings(project)):
+    for warning in project.warning_policy.visible(project.warnings):
         show_warning(warning)
     return project

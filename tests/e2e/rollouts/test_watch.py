@@ -429,7 +429,7 @@ def test_mistakes_in_the_section_stop_only_the_watcher(site, server):
     configure(site, server, hours={"hall-c": {"timezone": "UTC", "open": []}})
     assert "unknown target or group 'hall-c'" in site.run("watch", code=2)
     assert "hall-c" in site.run("validate", "preflight.yml", code=2)
-    assert "hall-c" in site.apply()
+    site.apply()
 
 
 def test_prometheus_reads_the_status(site, server):

@@ -165,7 +165,7 @@ def test_column_that_the_playbook_reads_is_its_own(site, is_read):
     )
     reader = {"file": {"dest": "/tmp/a", "content_template": "a.j2"}}
     site.playbook(kiosk(url=MENU), reader, vars={"films": "{{ media_folder }}"})
-    unread = set() if is_read else {"user", "site_folder", "media_folder", "screen_hours"}
+    unread = set() if is_read else {"site_folder", "media_folder", "screen_hours"}
     assert set(re.findall(r"the (?:column|variable) '(\w+)'", validate(site))) == {
         "rotate",
         *unread,

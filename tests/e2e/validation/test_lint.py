@@ -138,26 +138,3 @@ def test_warns_about_duplicate_addresses(tmp_path: Path) -> None:
         "a, c have the same address, 10.0.0.1: check for a typo. "
         "To allow this, pass --ignore-warning duplicate_address [duplicate_address]\n",
     )
-
-
-@pytest.mark.parametrize(
-    ("become", "path", "warns"),
-    [
-        ("{user: kiosk}", "{{ env.HOME }}/a", True),
-        ("{user: kiosk}", "{{ facts.env['HOME'] }}/a", True),
-        ("{user: kiosk}", "{{ env.HOMEDRIVE }}/env.HOME", False),
-        ("{user: kiosk}", "{{ login_home }}/a", False),
-        ("true", "{{ env.HOME }}/a", False),
-        ("false", "{{ env.HOME }}/a", False),
-    ],
-)
-def test_warns_about_the_home_under_become(
-    tmp_path: Path, become: str, path: str, warns: bool
-) -> None:
-    (tmp_path / "play.yml").write_text(
-        'vars: {login_home: "{{ env.HOME }}"}\n'
-        f'tasks:\n  - {{become: {become}, directory: {{path: "{path}"}}}}\n'
-    )
-    result = preflight(tmp_path, "validate", "play.yml")
-    assert result.code == 0
-    assert ("belongs to the login account, not to the become user kiosk" in result.err) is warns

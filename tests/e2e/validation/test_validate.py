@@ -185,10 +185,9 @@ def test_wrong_type_is_reported_despite_target_dependent_params(tmp_path: Path) 
 )
 def test_empty_playbook_reports_nothing_to_do(tmp_path: Path, text: str, reason: str) -> None:
     (tmp_path / "play.yml").write_text(text)
-    for command in ("validate", "apply"):
+    for command, shown in (("validate", f": nothing to do: {reason}"), ("apply", "Nothing to do.")):
         result = preflight(tmp_path, command, "play.yml")
-        assert result.code == 0
-        assert f": nothing to do: {reason}" in result.out
+        assert (result.code, shown in result.out) == (0, True), result
 
 
 def test_config_file_can_be_validated_alone(tmp_path: Path) -> None:

@@ -39,7 +39,6 @@ from preflight.project.inventory.hosts import (
     LOCALHOST,
     Host,
     HostEntry,
-    LoginCell,
     make_hosts,
 )
 from preflight.project.inventory.layers import InventoryVariables
@@ -83,7 +82,6 @@ class Inventory(NamedTuple):
     ansible_order: AnsibleOrder | None
     variables: InventoryVariables
     warnings: list[NamedWarning]
-    login_cells: list[LoginCell]
     hosts_file: Path | None
     paths: list[Path]
     sources: list[Source]
@@ -111,7 +109,6 @@ class _Assembly:
         self._raw = raw
         self._problems: list[Problem] = []
         self._warnings: list[NamedWarning] = []
-        self._login_cells: list[LoginCell] = []
         self._hosts_file = resolve_path(folder, raw.hosts_file) if raw.hosts_file else None
         self._ansible: AnsibleInventory | None = None
         if self._hosts_file is not None:
@@ -163,7 +160,6 @@ class _Assembly:
             ansible_order=self._ansible.order if self._ansible else None,
             variables=variables,
             warnings=_distinct(self._warnings),
-            login_cells=self._login_cells,
             hosts_file=self._hosts_file,
             paths=[*filter(None, [self._hosts_file]), *self._files.paths],
             sources=[*ansible_sources, *self._files.sources],
@@ -186,7 +182,6 @@ class _Assembly:
 
             table = HostTable(self._hosts_file)
             self._warnings += table.warnings
-            self._login_cells += table.login_cells()
             for index, host in enumerate(table.entries):
                 yield _Entry(host, partial(table.problem, index))
 

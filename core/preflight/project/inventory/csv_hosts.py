@@ -26,7 +26,7 @@ from preflight.parsing.booleans import FOREIGN_WORDS_FOR_NO, parse_answer, parse
 from preflight.parsing.source import read_text, scalar
 from preflight.parsing.text_file import paste_error_hint
 from preflight.project.inventory.ansible_connection import field_of, lost_setting
-from preflight.project.inventory.hosts import MAC_NAME, OUT_OF_SERVICE, HostEntry, LoginCell
+from preflight.project.inventory.hosts import MAC_NAME, OUT_OF_SERVICE, HostEntry
 from preflight.project.schema import Violation, convert, violations
 from preflight.warnings import NamedWarning, Warn
 
@@ -50,16 +50,6 @@ _TOTALS_LABEL = re.compile(
     r"|count|anzahl|(ins)?gesamt|(gesamt|zwischen|teil)?(summe|ergebnis))( ?:.*| \(.*\))?",
     re.IGNORECASE,
 )
-# These match a heading in lower case, without its spaces and punctuation.
-_LOGIN_HEADINGS = {
-    "address": re.compile(
-        r"(ssh|host|pc|static|network)?(ip(v[46])?|(ip(v[46])?)?(addr|add?resse?))"
-        r"|adresseip|(ssh)?host(name)?|dnsname|fqdn"
-    ),
-    "username": re.compile(
-        r"(ssh|login|remote|admin)?(user|login|(user)?account|benutzer|utilisateur)(name)?"
-    ),
-}
 
 
 class _Row(NamedTuple):
@@ -100,24 +90,6 @@ class HostTable:
         """Locate a violation whose path is relative to the entry at ``index``."""
         column = f"{violation.path[0]}: " if violation.path else ""
         return Problem(f"{column}{violation.message}", file=self._file, line=self._rows[index].line)
-
-    def login_cells(self) -> Iterator[LoginCell]:
-        """Yield the cells under headings such as "IP", in rows that lack the real field."""
-        columns = dict.fromkeys(column for row in self._rows for column in row.cells)
-        fields = {column: field for column in columns if (field := _login_field(column))}
-        for host, row in zip(self.entries, self._rows, strict=True):
-            for column, field in fields.items():
-                cell = row.cells.get(column)
-                if not cell or field in row.cells or host.transport not in ("ssh", "winrm"):
-                    continue
-                if field == "address" and cell.lower() == host.name.lower():
-                    continue  # the name is the default address
-                message = (
-                    f"the column {column!r} is only a variable, and sets no login for {host.name}: "
-                    f"to log in with its values, put them in a column named {field!r}"
-                )
-                problem = Problem(message, file=self._file, line=row.line)
-                yield LoginCell(host, column, field, Warn.UNUSED_LOGIN_COLUMN.about(problem))
 
     def _read_cells(self, text: str) -> Iterator[tuple[int, list[str]]]:
         """Yield the line number and cells of each non-empty row."""
@@ -234,12 +206,6 @@ def _column_name(cell: str) -> str:
     """Normalize the heading of a host field; other headings are variable names, kept as typed."""
     name = cell.lower().replace(" ", "_")
     return name if name in _FIELDS else cell
-
-
-def _login_field(column: str) -> str:
-    """Return the host field that a heading such as "IP" seems to mean, or an empty string."""
-    word = re.sub(r"[\W_]", "", column.lower())
-    return next((field for field, names in _LOGIN_HEADINGS.items() if names.fullmatch(word)), "")
 
 
 def _has_connection(row: _Row) -> bool:

@@ -12,7 +12,7 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Mapping
-from typing import Annotated, Literal, NamedTuple, cast
+from typing import Annotated, Literal, cast
 
 import msgspec
 from msgspec import UNSET, Meta, UnsetType
@@ -23,7 +23,6 @@ from preflight.project.settings import Duration, parse_duration
 from preflight.project.untemplated import CREDENTIAL_FIELDS, as_reference
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import TargetNames
-from preflight.warnings import NamedWarning
 
 Transport = Literal["local", "ssh", "winrm", "none"]
 KeyPolicy = Literal["accept-new", "strict", "insecure"]
@@ -166,15 +165,6 @@ class HostEntry(_HostFields, frozen=True, kw_only=True, forbid_unknown_fields=Tr
     jump: object = None
     placeholder: bool = False  # it counts only while the inventory has no other host
     out_of_service: str | bool | int | None = None
-
-
-class LoginCell(NamedTuple):
-    """A spreadsheet's cell whose ``column`` reads like a ``field`` that its row does not set."""
-
-    host: HostEntry
-    column: str
-    field: str
-    warning: NamedWarning
 
 
 class _NamedHop(msgspec.Struct, frozen=True):

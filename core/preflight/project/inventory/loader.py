@@ -23,7 +23,7 @@ from preflight.parsing.suggest import did_you_mean
 from preflight.parsing.text_file import misnamed
 from preflight.project.inventory.assembly import RawInventory, read_inventory
 from preflight.project.inventory.group_order import AnsibleOrder
-from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, LoginCell, Place
+from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, Place
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.schema import Violation, convert, violations
@@ -47,7 +47,7 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
 
     ``facts`` maps each custom fact to a command, or to one command per OS family. ``paths`` are the
     other files and folders that the inventory was read from, and ``sources`` the YAML among them.
-    ``watch_problems`` stop only ``watch``; for other commands they are among the ``warnings``.
+    ``watch_problems`` stop only ``watch`` and the validation of ``preflight.yml``.
     """
 
     folder: Path
@@ -71,7 +71,6 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     hosts_file: Path | None = None
     paths: list[Path] = []
     sources: list[Source] = []
-    login_cells: list[LoginCell] = []  # they warn unless ssh_config sets their field
     is_bundled: bool = False
     bundled_answers: Answers | None = None  # all that a bundle knows of groups and hostvars
 
@@ -156,10 +155,8 @@ def read_project(folder: Path, source: Source) -> Project:
         warnings=[
             *inventory.warnings,
             *(Warn.TEMPLATE_NOT_RENDERED.about(each, is_advisory=True) for each in templates),
-            *map(Warn.INVALID_WATCH_SETTING.about, watch_problems),
         ],
         warning_levels=config.warnings or {},
-        login_cells=inventory.login_cells,
         hosts_file=inventory.hosts_file,
         paths=inventory.paths,
         sources=inventory.sources,
