@@ -24,6 +24,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING, Generic, Literal, NamedTuple, TypeVar
 
 from preflight.interfaces.resources import Resource, normal_path, path_resource
@@ -119,6 +120,8 @@ class Planned(NamedTuple):
 
     spec: TaskSpec
     is_enabled: Callable[[TaskSpec], bool]
+    playbook: Path
+    args: Mapping[str, object]  # of the loop item
 
 
 class Effects(NamedTuple):

@@ -91,6 +91,7 @@ class SshdLine(NamedTuple):
     text: str
     keyword: str
     adds_up: bool  # with the other lines that have this keyword
+    is_advisory: bool = False  # it comes with a whole file, which may only repeat a default
 
 
 class CheckResult(msgspec.Struct, frozen=True, kw_only=True):

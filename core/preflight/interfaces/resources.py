@@ -14,6 +14,9 @@ A resource contains those that it is a prefix of, like a directory and a file in
 COMMAND = "command"
 """The kind of resource for a command's guard. It orders loop items, but is never locked."""
 
+REBOOT_SUBJECT = "boot id"
+"""The subject of the change that a task reports if it reboots the target."""
+
 SSHD_SERVICES = frozenset(
     ("service", f"{name}.{kind}") for name in ("ssh", "sshd") for kind in ("service", "socket")
 )

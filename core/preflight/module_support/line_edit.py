@@ -21,7 +21,7 @@ from __future__ import annotations
 import re
 import time
 from bisect import bisect_left
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Literal, NamedTuple
 
 import msgspec
@@ -183,12 +183,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             wanted = (self.replace or self.line).strip()
             candidates = place.lines if place else range(len(lines))
             own = [index for index in candidates if lines[index].strip() == wanted]
-        top = Layout(SSHD, lines).sections[0].lines
-        return [
-            SshdLine(path, text, keyword, adds_up=not SSHD.single_keyword(text))
-            for text in (lines[index].strip() for index in own if index in top)
-            if (keyword := setting_of(text)[0])
-        ]
+        return global_sshd_lines(path, lines, own)
 
     def block_in(self, text: str) -> str | None:
         """Return the :func:`normal_block` between the markers, or ``None`` if there are none."""
@@ -913,3 +908,13 @@ def _line_ending(line: str) -> str:
     if line.endswith("\r\n"):
         return "\r\n"
     return "\n" if line.endswith("\n") else ""
+
+
+def global_sshd_lines(path: str, lines: list[str], indexes: Iterable[int]) -> list[SshdLine]:
+    """Return the settings among the lines at ``indexes`` that are above the first ``Match``."""
+    top = Layout(SSHD, lines).sections[0].lines
+    return [
+        SshdLine(path, text, keyword, adds_up=not SSHD.single_keyword(text))
+        for text in (lines[index].strip() for index in indexes if index in top)
+        if (keyword := setting_of(text)[0])
+    ]

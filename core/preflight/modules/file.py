@@ -79,6 +79,7 @@ from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, on_path
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
+    CheckResult,
     FileContent,
     FileForecast,
     Requirements,
@@ -559,6 +560,21 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         before, after = f"{state.mode:04o}", f"{executable_mode(state.mode):04o}"
         changes = diff.changes + changed(file.path, before, after, attribute="mode")
         return msgspec.structs.replace(diff, changes=changes, reusable=False)
+
+    def check_result(
+        self, params: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
+    ) -> CheckResult:
+        """Add the settings of a file of sshd, so that the runner can ask whether they are used."""
+        result = super().check_result(params, state, diff, ctx)
+        data = params.content and params.content.data
+        if not data or "sshd_config" not in params.path or params.params.create_only:
+            return result
+        from preflight.module_support.line_edit import global_sshd_lines
+
+        lines = data.decode(errors="replace").splitlines()
+        found = global_sshd_lines(params.path, lines, range(len(lines)))
+        sshd_lines = [line._replace(is_advisory=True) for line in found]
+        return msgspec.structs.replace(result, sshd_lines=sshd_lines)
 
     def unmet(self, file: DesiredFile, state: PathState) -> list[Change]:
         """The task has not asked for an executable file, so the disk may refuse that."""

@@ -45,6 +45,7 @@ from preflight.errors import ModuleError, PreflightError, Reason, TargetError
 from preflight.events import Change
 from preflight.interfaces.effects import READS_EVERYTHING, Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
+from preflight.interfaces.resources import REBOOT_SUBJECT
 from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.module_support.elevation import ALWAYS
@@ -165,7 +166,7 @@ class RebootModule:
                 return CheckResult(needs_change=False, message=message, cannot_tell=True)
             return CheckResult(needs_change=False, message="not needed", needs_restart=False)
         message = f"would reboot: {cause or 'always asked for'}"
-        change = Change(path="boot id", before=status["boot"], after="another one")
+        change = Change(path=REBOOT_SUBJECT, before=status["boot"], after="another one")
         return CheckResult(
             needs_change=True, message=message, changes=[change], needs_restart=bool(cause) or None
         )

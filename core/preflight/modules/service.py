@@ -90,6 +90,7 @@ from preflight.module_support.systemd import (
     is_listening,
 )
 from preflight.module_support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
+from preflight.modules.accounts import lockout
 from preflight.modules.user import AccountName
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
@@ -457,6 +458,9 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         unit = await super().inspect(params, ctx)
         if not unit.exists and unit.active in _NOT_RUNNING:
             wait_for_earlier_tasks(params, ctx)
+        is_sshd = unit.id in ("ssh.service", "sshd.service") and params.user is None
+        if is_sshd and ctx.is_remote and _switches_off(params, unit):
+            await lockout.guard_ssh_service(unit.id, ctx, masks=params.startup == "disabled")
 
         def is_pending(names: frozenset[str]) -> bool:
             return any(configures(change.path, names, unit.directories) for change in ctx.unapplied)
@@ -666,6 +670,12 @@ def _preamble(unit: str, user: str | None) -> str:
 
 def _systemctl(command: str) -> str:
     return f'systemctl {command} -- "$unit" || exit 1'
+
+
+def _switches_off(params: ServiceParams, unit: Unit) -> bool:
+    """Return whether the task stops a running unit, or keeps it from starting at the next boot."""
+    is_disabled = unit.enabled == "enabled" and params.startup in ("manual", "disabled")
+    return unit.active in _RUNNING and (params.running is False or is_disabled)
 
 
 def _restarts_socket(params: ServiceParams, unit: Unit) -> bool:

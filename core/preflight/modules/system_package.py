@@ -47,7 +47,8 @@ other conflicting package as absent.
 
 ## Pin a package to a version
 
-If a task gives a package a `version`, an `upgrade` in the same playbook leaves that package alone.
+If a task gives a package a `version`, or installs it with `src` or `remote_src`, an `upgrade` in
+the same playbook leaves that package alone.
 Automatic updates and other playbooks can still upgrade the package. To prevent that, *hold* the
 package: `{name: player, version: "2.4", hold: true}`.
 
@@ -228,7 +229,8 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         """Return the params, with the name and version of a package file as ``packages``."""
         params = self.bind(args)
         if file := params.src or params.remote_src:
-            name, version = await identify(file, ctx, on_controller=bool(params.src))
+            header = await header_of(file, ctx) if params.src else b""
+            name, version = await identify(file, header, ctx)
             return replace(params, packages=[Package(name=name, version=version)])
         return params
 
@@ -550,7 +552,7 @@ async def _plan_for_playbook(
     """
     transaction = _transaction(params, state)
     if transaction.newest:
-        state = replace(state, pinned=pinned_packages(ctx))
+        state = replace(state, pinned=await pinned_packages(ctx))
     planned = await _with_plan(params, state, ctx)
     removed = {each.path: each.before for each in planned.plan if each.before and not each.after}
     if not (params.autoremove and removed):

@@ -24,6 +24,12 @@ The task creates a missing `home` with its parents, except `/nonexistent`. A fol
 exists keeps its owner and its files, and nothing moves into it. If a regular account cannot write
 to that folder, the task's result says so.
 
+## Remove an account
+
+`ensure: absent` removes the account and its crontab. The home folder stays unless you set
+`remove_home`, and the task's result names it. A new account does not get a user ID that still owns
+another folder in `/home`, unless you set `uid`.
+
 ## Lockout protection for the account that preflight logs in with
 
 A task fails, and changes nothing, if it would [take the SSH login or sudo from the account that
@@ -149,8 +155,12 @@ fi
 if [ -f "$shell" ] && [ -x "$shell" ]; then echo "real_shell=$(readlink -f -- "$shell")"
 elif [ -n "$shell" ]; then echo noshell=yes
 fi
+if [ -n "$uid" ] && look_up passwd "$uid"; then echo "uid_owner=${entry%%:*}"; fi
 look_up passwd "$name" || exit 0
 echo "entry=$entry"
+for file in "/var/spool/cron/crontabs/$name" "/var/spool/cron/$name"; do
+  [ ! -f "$file" ] || echo "crontab=$file"
+done
 home=$(printf '%s\n' "$entry" | cut -d: -f6)
 inspect_home
 echo "groups=$(id -nG -- "$name")"
@@ -171,6 +181,15 @@ esac
 exit 0
 """
 _READ_HOME = 'home=$(getent passwd "$name" | cut -d: -f6)'
+# useradd takes the ID after the highest one, which a removed account may have had.
+_SKIP_OLD_UIDS = r"""
+base=$(useradd -D | sed -n 's/^HOME=//p') minimum=
+owners=$(for folder in "${base:=/home}"/*/; do
+  [ "$folder" -ef "${new_home:-$base/$name}" ] || stat -c %u -- "$folder"
+done 2>/dev/null)
+next=$(awk -F: -v n=1000 '$3 >= n && $3 < 60000 { n = $3 + 1 } END { print n }' /etc/passwd)
+while printf '%s\n' "$owners" | grep -qx "$next"; do next=$((next + 1)) minimum=$next; done
+"""
 
 
 class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -248,6 +267,8 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     groups: list[str] = []
     new_primary: str = ""
     password: str = ""
+    uid_owner: str = ""  # of the requested ID
+    crontab: str = ""  # its path
 
 
 class UserModule(StateModule[UserParams, Account]):
@@ -293,7 +314,8 @@ class UserModule(StateModule[UserParams, Account]):
             cause = "while preflight is logged in with that account"
             fix = "log in with another account; see 'preflight help account in use'"
             raise ModuleError(f"{problem}, {cause}: {fix}", obstacle=params.name)
-        return account
+        # Likewise, an earlier task might have freed the ID.
+        return msgspec.structs.replace(account, uid_owner="") if ctx.unapplied else account
 
     def warnings(
         self, params: UserParams, account: Account, diff: Diff, ctx: TaskContext
@@ -337,9 +359,18 @@ class UserModule(StateModule[UserParams, Account]):
                 return Diff(message=f"{title} does not exist")
             changes = _removal_changes(params, account)
             home = [account.home.path] if params.remove_home and account.home.exists else []
-            return Diff(changes=changes, message=f"{title} would be removed", removes=home)
+            implied: list[Change] = []
+            if account.crontab:
+                implied.append(Change.of(params.name, "crontab", before="its jobs", after=None))
+            if note := _old_home_note(params, account):
+                implied.append(Change.of(params.name, "old home", after=note))
+            message = f"{title} would be removed"
+            return Diff(changes=changes, implied=implied, message=message, removes=home)
+        if account.uid_owner and account.uid != str(params.uid):
+            problem = f"{params.name} cannot get the uid {params.uid}"
+            raise ModuleError(f"{problem}, because {account.uid_owner} has it: choose another uid")
         changes = _changes(params, account)
-        implied: list[Change] = []
+        implied = []
         if new_home := _new_home(params, account):
             account.home.expect_replaceable(new_home)
             if note := _old_home_note(params, account):
@@ -445,6 +476,7 @@ def _preamble(params: UserParams) -> str:
         name=params.name,
         new_primary=params.group,
         groups=" ".join(params.groups),
+        uid=params.uid,
         kind=params.secret[0],
         shell=params.shell,
         new_home=params.home,
@@ -466,8 +498,9 @@ def _parse(output: str, params: UserParams) -> Account:
     group, _, gid = padded(values.get("new_primary", "").split(":"), 3)
     if "noprimary" in values:
         group = str(params.group)
+    uid_owner = values.get("uid_owner", "")
     if len(entry) < 7:
-        return Account(new_primary=group, shell_missing="noshell" in values)
+        return Account(new_primary=group, shell_missing="noshell" in values, uid_owner=uid_owner)
     return Account(
         exists=True,
         uid=entry[2],
@@ -478,6 +511,8 @@ def _parse(output: str, params: UserParams) -> Account:
         groups=values.get("groups", "").split(),
         new_primary="" if gid == entry[3] else group,
         password=values.get("password", ""),
+        uid_owner=uid_owner,
+        crontab=values.get("crontab", ""),
     )
 
 
@@ -540,6 +575,8 @@ def _needs_home(params: UserParams, account: Account) -> bool:
 def _old_home_note(params: UserParams, account: Account) -> str:
     """Return what the operator must know if the account leaves its old home behind."""
     new_home, home = _new_home(params, account), account.home
+    if params.ensure == "absent" and home.exists and not params.remove_home:
+        return f"its home {home.path} stays"
     reason = home.why_it_stays(new_home) if new_home and home.exists else ""
     return reason and f"{home.path} stays where it is, because {reason}"
 
@@ -604,15 +641,18 @@ def _desired_groups(params: UserParams, account: Account) -> list[str]:
 def _steps(params: UserParams, account: Account, group_step: str) -> list[str]:
     """Return the shell commands for the change. They use the variables of :func:`_preamble`."""
     if params.ensure == "absent":
+        # userdel leaves the crontab. `crontab -r` would have to come first, but userdel may refuse.
+        crontab = [f"rm -f {shlex.quote(account.crontab)} || exit 1"] if account.crontab else []
         if not (params.remove_home and account.home.exists):
-            return ['userdel -- "$name" || exit']
+            return ['userdel -- "$name" || exit', *crontab]
         parent = posixpath.dirname(posixpath.normpath(account.home.path))
-        return ['userdel -r -- "$name" || exit', flush(shlex.quote(parent))]
+        return ['userdel -r -- "$name" || exit', *crontab, flush(shlex.quote(parent))]
     steps = ["need chpasswd"]
     if account.exists:
         steps += _usermod_steps(params, account, group_step)
     else:
-        steps.append(_useradd_script(params))
+        picks_uid = params.uid is None and not params.system
+        steps += [_SKIP_OLD_UIDS if picks_uid else "minimum=", _useradd_script(params)]
     steps.append(_READ_HOME)
     if _needs_home(params, account):
         steps.append(homes.CREATE)
@@ -639,14 +679,15 @@ def _useradd_script(params: UserParams) -> str:
     groups = [group for group in params.groups if group != params.name or not params.has_own_group]
     if groups:
         options += ["-G", ",".join(groups)]
+    useradd = "useradd ${minimum:+-K UID_MIN=$minimum}"
     if not params.has_own_group:
-        return f'useradd {shlex.join([*options, "-g", str(params.group)])} -- "$name" || exit 1'
+        return f'{useradd} {shlex.join([*options, "-g", str(params.group)])} -- "$name" || exit 1'
     # useradd fails on a leftover group of the same name unless -g selects it. Without -U, not every
     # system creates that group.
     return (
         f"primary={'-U' if params.name in (params.group, *params.groups) else ''}\n"
         'getent group "$name" >/dev/null && primary="-g $name"\n'
-        f'useradd $primary {shlex.join(options)} -- "$name" || exit 1'
+        f'{useradd} $primary {shlex.join(options)} -- "$name" || exit 1'
     )
 
 

@@ -825,6 +825,7 @@ class Warn(WarningName):
     include the file. sshd is asked after the machine's last task, or before a handler for sshd that
     only other handlers follow. The line stays in its file. A dry run with pending changes cannot
     tell. Lines under a `Match` are not checked, and nothing is checked on Windows.
+    For a line of a whole file that `file` writes, this is only a warning.
 
     You also get the error if a task would add a second line to a Raspberry Pi's `cmdline.txt`, of
     which only the first is read.
@@ -935,9 +936,19 @@ class Warn(WarningName):
     - A `user` task would set a `shell` that is missing or runs no commands, such as `nologin`.
     - A `user` or `group` task would change the account's groups so that sudo or sshd refuses it.
     - A `user` task would lock a password that sudo or the login needs.
+    - A `service` task would stop or disable sshd, and neither `ssh.socket` nor a later task can
+      take over.
+    - A task has changed `sshd_config` or a drop-in so that sshd would refuse the account, as with
+      `AllowUsers`, `AllowGroups`, `PermitRootLogin`, or by turning off its only way to log in.
 
     To judge a change of groups, the task makes the change, asks sudo and sshd, and puts the groups
-    back if necessary. A dry run therefore detects only the first two cases.
+    back if necessary. A dry run detects only the cases with a key, a shell or a service.
+
+    sshd's configuration is judged before a `service` task starts or reloads sshd, before a reboot,
+    and after the last task, so the tasks in between can still add the account to a group. If sshd
+    would refuse the account, the old files are restored. If a command has reloaded sshd by then,
+    systemd reloads it again. To accept the lockout, ignore this warning in both the task that
+    writes the file and the one that reloads sshd.
 
     **Fix:** First set up what replaces the old access, such as a sudo rule that names the account.
     To replace a key, add the new key, then set the host's `private_key` to it, and only then remove

@@ -1,4 +1,4 @@
-"""Keep a ``user`` or ``group`` task from locking out the account that preflight is logged in with.
+"""Keep a ``user``, ``group`` or ``service`` task from locking out preflight's own login.
 
 Only sudo and sshd know what a group means to them. The task therefore asks both before and after
 it changes the groups, and undoes the change if an answer has got worse. A program that cannot be
@@ -9,38 +9,34 @@ from __future__ import annotations
 
 import posixpath
 import re
+from itertools import dropwhile
 
-from preflight.interfaces.logins import KeyLogin, MayUseKey
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.script_output import assign
+from preflight.scripting import ssh_login
 from preflight.warnings import NamedWarning, Warn
 
+_SSH_SERVER = re.compile(r"(service|package) \S*(ssh|dropbear)")
 _SHELLS_WITHOUT_COMMANDS = ("nologin", "false", "true", "sync", "git-shell")
 
 _USE_ANOTHER_LOGIN = "or let preflight log in with another account"
 _KEEP_GROUPS = f"keep its groups, {_USE_ANOTHER_LOGIN}"
 _LOSSES = {
-    "sudo": ("it could no longer use sudo", f"grant it sudo by name first, {_KEEP_GROUPS}"),
-    "sudo_password": (
-        "sudo would ask for a password that it does not have",
-        f"allow it sudo with NOPASSWD by name first, give it a password, {_USE_ANOTHER_LOGIN}",
-    ),
-    "ssh_groups": ("sshd's AllowGroups or DenyGroups would refuse it", _KEEP_GROUPS),
-    "ssh_sftp": ("sshd would restrict it to SFTP", _KEEP_GROUPS),
-    "ssh_locked": (
-        "sshd has 'UsePAM no', and would refuse the locked account even with a key",
-        f'write `password_hash: "*"` instead, {_USE_ANOTHER_LOGIN}',
-    ),
-    "ssh_password": (
-        "it would have neither a password nor an SSH key",
-        f"add a key with authorized_key first, {_USE_ANOTHER_LOGIN}",
-    ),
+    "sudo": "it could no longer use sudo",
+    "sudo_password": "sudo would ask for a password that it does not have",
+    **ssh_login.OBSTACLES,
+}
+_FIXES = {
+    "sudo": f"grant it sudo by name first, {_KEEP_GROUPS}",
+    "sudo_password": "allow it sudo with NOPASSWD by name first, give it a password, "
+    + _USE_ANOTHER_LOGIN,
+    "ssh_locked": f'write `password_hash: "*"` instead, {_USE_ANOTHER_LOGIN}',
+    "ssh_password": f"add a key with authorized_key first, {_USE_ANOTHER_LOGIN}",
 }
 
-# Each function prints a key of _LOSSES if $login certainly cannot use the program. Its argument is
-# the first character of the password hash, where "!" and "*" match no password.
-_OBSTACLES = r"""
+# Like ssh_obstacle, this prints a key of _LOSSES if $login certainly cannot use the program.
+_SUDO_OBSTACLE = r"""
 sudo_obstacle() {
   [ "$(id -u -- "$login")" != 0 ] || return 0
   sudo -n -l -U "$login" /bin/sh >/dev/null || { echo sudo; return; }
@@ -51,41 +47,11 @@ sudo_obstacle() {
   setpriv --reuid "$login" --regid "$(id -g -- "$login")" --init-groups sudo -k -n /bin/sh -c : ||
     echo sudo_password
 }
-sshd_setting() { printf '%s\n' "$sshd_settings" | sed -n "s/^$1 //p"; }
-has_group_in() {
-  for pattern in $(sshd_setting "$1"); do
-    for own in $(id -nG -- "$login"); do
-      case $own in $pattern) return 0 ;; esac
-    done
-  done
-  return 1
-}
-ssh_obstacle() {
-  set -f
-  [ -n "$connection" ] && sshd_settings=$(sshd -T -C "user=$login,$connection") || return 0
-  if has_group_in denygroups; then echo ssh_groups
-  elif [ -n "$(sshd_setting allowgroups)" ] && ! has_group_in allowgroups; then echo ssh_groups
-  elif sshd_setting forcecommand | grep -Eq '^internal-sftp|/sftp-server'; then echo ssh_sftp
-  elif [ "$1" = "!" ] && [ "$(sshd_setting usepam)" = no ]; then echo ssh_locked
-  elif [ -z "$has_key" ]; then
-    case $1 in "!"|"*") may_have_key || echo ssh_password ;; esac
-  fi
-}
-may_have_key() {
-  [ "$(sshd_setting authorizedkeyscommand)" = none ] || return 0
-  [ "$(sshd_setting trustedusercakeys)" = none ] || return 0
-  for file in $(sshd_setting authorizedkeysfile); do
-    case $file in /*|*%*) return 0 ;; esac
-    [ ! -s "$(getent passwd "$login" | cut -d: -f6)/$file" ] || return 0
-  done
-  return 1
-}
 """
 
 # Between the change and its undoing, the account may be locked out, so a cancel has to wait.
 _GUARDED = r"""
-login=$(getent passwd "$login" | cut -d: -f1)
-old_hash=$(getent shadow "$login" | cut -d: -f2 | cut -c1)
+old_hash=$(hash_marker)
 old_gid=$(id -g -- "$login")
 old_groups=$(awk -F: -v login="$login" \
   'index("," $4 ",", "," login ",") {{ printf "%s%s", comma, $1; comma = "," }}' /etc/group)
@@ -110,10 +76,20 @@ old_ssh=$(ssh_obstacle "$old_hash" 2>/dev/null)
 ) || exit
 """
 
+# Succeeds if the login depends on sshd's service. A socket cannot start a service that is masked.
+_NEEDS_SERVICE = r"""
+[ -n "$connection" ] && came_through_sshd || exit 1
+for socket in ssh.socket sshd.socket; do
+  systemctl is-active --quiet "$socket" || systemctl is-enabled --quiet "$socket" || continue
+  [ -n "$masks" ] && [ "$(systemctl show -p Accept "$socket")" = Accept=no ] || exit 1
+done
+printf %s "$login"
+"""
+
 
 def is_login(name: str, uid: str, ctx: TaskContext) -> bool:
     """Return whether preflight is logged in with this account. Accounts can share a user ID."""
-    key_login = _key_login(ctx)
+    key_login = ssh_login.key_login(ctx)
     return uid == str(ctx.target.account.uid) and (key_login is None or key_login.user == name)
 
 
@@ -135,36 +111,32 @@ async def guard(
     ``new_hash`` is the first character of the password hash that the task will set afterwards.
     Pass the script's result to :func:`report`.
     """
-    name, key_login = Warn.LOGIN_KEY_REMOVED, _key_login(ctx)
+    name = Warn.LOGIN_KEY_REMOVED
     refuses = ctx.run.warning_gate.policy.is_error(name) and name not in ctx.ignored_warnings
-    variables = assign(
-        login=key_login.user if key_login else ctx.target.account.uid,
-        has_key=key_login is not None,
-        connection=await _describe_connection(ctx),
-        new_hash=new_hash,
-        refuses=refuses,
-    )
-    return variables + _OBSTACLES + _GUARDED.format(change=change, undo=undo if change else ":")
+    prologue = await ssh_login.prologue(ctx) + assign(new_hash=new_hash, refuses=refuses)
+    return prologue + _SUDO_OBSTACLE + _GUARDED.format(change=change, undo=undo if change else ":")
+
+
+async def guard_ssh_service(unit: str, ctx: TaskContext, *, masks: bool) -> None:
+    """Warn of a task that switches off sshd, unless another task may provide an SSH server."""
+    planned = ctx.run.planned_effects()
+    from_here = dropwhile(lambda each: not each.task or each.task.spec.key != ctx.task, planned)
+    servers = [
+        effects
+        for effects in from_here
+        if effects.claims is None  # a command
+        or any(_SSH_SERVER.match(" ".join(map(str, claim.subject))) for claim in effects.claims)
+    ]
+    if len(servers) != 1 or ctx.unapplied:  # this task is the first of them
+        return
+    result = await ctx.exec(await ssh_login.prologue(ctx) + assign(masks=masks) + _NEEDS_SERVICE)
+    if not result.exit_code:
+        fix = "keep it, or enable ssh.socket first and write `startup_type: manual`"
+        ctx.warn(warning(result.text, f"{unit} would no longer let it in", fix))
 
 
 def report(result: ExecResult, ctx: TaskContext) -> None:
     """Raise the guard's error if the script of :func:`guard` has undone its change, or warn."""
     if found := re.search(r"^lockout=(\w+) (.+)", result.error_text, re.MULTILINE):
-        ctx.warn(warning(found[2], *_LOSSES[found[1]]))
+        ctx.warn(warning(found[2], _LOSSES[found[1]], _FIXES.get(found[1], _KEEP_GROUPS)))
         ctx.raise_if_refused()
-
-
-def _key_login(ctx: TaskContext) -> KeyLogin | None:
-    return ctx.target.key_login if isinstance(ctx.target, MayUseKey) else None
-
-
-async def _describe_connection(ctx: TaskContext) -> str:
-    """Return this SSH connection as ``sshd -C`` takes it, for the sake of ``Match`` blocks."""
-    if not ctx.is_remote:
-        return ""
-    result = await ctx.target.exec('echo "$SSH_CONNECTION"', short=True)  # sudo drops the variable
-    match result.text.split():
-        case [client, _, server, port]:
-            return f"host={client},addr={client},laddr={server},lport={port}"
-        case _:
-            return ""

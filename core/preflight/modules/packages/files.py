@@ -34,10 +34,10 @@ fi
 """
 
 
-async def identify(file: str, ctx: TaskContext, *, on_controller: bool) -> tuple[str, str]:
-    """Return the name and version of the package in ``file``."""
-    if on_controller:
-        result = await ctx.exec(NEED + _IDENTIFY, stdin=await header_of(file, ctx))
+async def identify(file: str, header: bytes, ctx: TaskContext) -> tuple[str, str]:
+    """Return a package's name and version. Without a ``header``, the file is on the target."""
+    if header:
+        result = await ctx.exec(NEED + _IDENTIFY, stdin=header)
     else:
         result = await ctx.exec(f"{NEED}({_IDENTIFY}) <{quote_path(file)}")
     error = f"cannot read {file} as a package for this target"
@@ -52,10 +52,10 @@ async def identify(file: str, ctx: TaskContext, *, on_controller: bool) -> tuple
 async def header_of(src: str, ctx: TaskContext) -> bytes:
     """Return the part of a package file on the controller that precedes its payload."""
     with source_file("src", src, ctx) as path:
-        return await asyncio.to_thread(_read_header, path)
+        return await asyncio.to_thread(read_header, path)
 
 
-def _read_header(path: Path) -> bytes:
+def read_header(path: Path) -> bytes:
     try:
         with packed.open_file(path) as file:
             magic, end = file.read(len(_DEB_MAGIC)), 0

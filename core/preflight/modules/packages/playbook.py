@@ -6,13 +6,17 @@ file cannot, so each task also records its packages for the tasks after it.
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from itertools import takewhile
 
-from preflight.errors import PreflightError
+from preflight.errors import ModuleError, PreflightError
 from preflight.events import Change
 from preflight.interfaces.effects import EXISTENCE, Effects
 from preflight.interfaces.module import PackageTask, TaskContext
+from preflight.modules.packages.files import identify, read_header
+from preflight.project.playbook.model import resolve_source
 
 
 def record_task(wants: Mapping[str, bool], plan: Sequence[Change], ctx: TaskContext) -> None:
@@ -31,10 +35,20 @@ def earlier_tasks(ctx: TaskContext) -> list[PackageTask]:
     return [tasks[key] for key in takewhile(lambda key: key != (ctx.task, ctx.item_index), tasks)]
 
 
-def pinned_packages(ctx: TaskContext) -> list[str]:
-    """Return the packages to which a task gives a version."""
-    versions = _claims(ctx.run.planned_effects(), repr("version"))
-    return sorted({name for name, version in versions if version != ""})
+async def pinned_packages(ctx: TaskContext) -> list[str]:
+    """Return the packages to which a task gives a version, or that it installs from a file."""
+    planned = ctx.run.planned_effects()
+    names = {name for name, version in _claims(planned, repr("version")) if version != ""}
+    for effects in planned:
+        if (task := effects.task) and task.spec.module == "system_package" and _will_run(effects):
+            with suppress(ModuleError, OSError):  # reported when that task runs
+                if src := str(task.args.get("src") or ""):
+                    path = resolve_source(src, task.spec.folders(task.playbook))
+                    header = await asyncio.to_thread(read_header, path)
+                    names.add((await identify(src, header, ctx))[0])
+                elif file := task.args.get("remote_src"):
+                    names.add((await identify(str(file), b"", ctx))[0])
+    return sorted(names)
 
 
 def spared_packages(architecture: str, ctx: TaskContext) -> set[str]:

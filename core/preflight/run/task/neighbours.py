@@ -27,9 +27,10 @@ def planned_effects(
         if spec.reads:
             continue  # a check and an apply must agree, but their results may differ
         inputs = resolve(spec)
-        task = Planned(spec, Scopes(context.scope, context.results.get).is_enabled)
+        is_enabled = Scopes(context.scope, context.results.get).is_enabled
         with suppress(PreflightError):  # reported when that task runs
             for _, args in inputs.items.runnable():
+                task = Planned(spec, is_enabled, context.playbook, args)
                 effects.append(inputs.effects(args)._replace(task=task))
     return effects
 

@@ -1,4 +1,4 @@
-"""Decide when sshd is asked: around a task's apply, before its handler, and after the last task.
+"""Decide when sshd is asked: around a task's apply, before it reloads, and after the last task.
 
 Few runs concern sshd, so the package ``sshd``, which does the asking, is imported only on demand.
 """
@@ -16,7 +16,7 @@ from preflight.errors import PreflightError
 from preflight.events import Diagnostic
 from preflight.events.warning_gate import warning_event
 from preflight.interfaces.module import ItemResult, TaskContext
-from preflight.interfaces.resources import SSHD_SERVICES, path_of
+from preflight.interfaces.resources import REBOOT_SUBJECT, SSHD_SERVICES, path_of
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
 
@@ -33,20 +33,20 @@ class SshdJudge:
 
     def __init__(self, tasks: Sequence[TaskSpec] = ()) -> None:
         self._tasks = tasks
-        self._is_used = False
+        self.is_used = False
 
     @cached_property
     def guard(self) -> SshdGuard:
         from preflight.run.task.sshd.guard import SshdGuard
 
-        self._is_used = True
+        self.is_used = True
         return SshdGuard()
 
     @cached_property
     def settings(self) -> SshdSettings:
         from preflight.run.task.sshd.settings import SshdSettings
 
-        self._is_used = True
+        self.is_used = True
         return SshdSettings()
 
     def is_final_handler(self, spec: TaskSpec) -> bool:
@@ -57,15 +57,15 @@ class SshdJudge:
         return any(task.key == spec.key for task in final)
 
     async def end_guard(self, context: TargetContext) -> None:
-        """Settle what still waits for a host key. This also runs after a cancel."""
-        if not self._is_used:
+        """Settle what still waits for a later task. This also runs after a cancel."""
+        if not self.is_used:
             return
-        for warning in await self.guard.settle_waiting():
+        for warning in await self.guard.settle_waiting(reloads=True):
             context.emit(warning_event(warning, context.target.name))
 
     async def report_settings(self, context: TargetContext, *, has_pending_changes: bool) -> None:
         """Report the lines that sshd ignores after the last task. An error fails the target."""
-        if not (self._is_used and self.settings.has_lines):
+        if not (self.is_used and self.settings.has_lines):
             return
         name = context.target.name
         with suppress(Stopped, PreflightError):  # nothing is refused if sshd cannot be asked
@@ -86,6 +86,8 @@ class TaskJudge:
         self._spec = spec
         self._paths: set[str] = set()
         self._changes_service = False
+        self._starts_service = False
+        self._reboots = False
         self._scope: tuple[TaskContext, AsyncExitStack] | None = None  # set during the apply
         self._apply: GuardedApply | None = None
 
@@ -97,13 +99,20 @@ class TaskJudge:
         """Note what an item is about to change. Its resources have the links resolved."""
         paths = [*(change.subject for change in check.changes), *map(path_of, check.resources)]
         self._paths |= _paths_of_sshd(paths)
-        self._changes_service |= not SSHD_SERVICES.isdisjoint(check.resources)
+        self._reboots |= REBOOT_SUBJECT in paths
+        if not SSHD_SERVICES.isdisjoint(check.resources):
+            self._changes_service = True
+            self._starts_service |= any(change.attribute == "state" for change in check.changes)
 
     async def before_apply(self, ctx: TaskContext) -> None:
-        """Warn if this is a handler that would restart sshd with a broken or ignored setting."""
-        if not (self._changes_service and self._spec.on_change):
+        """Warn if this task would make sshd load a lockout, or a broken or ignored setting."""
+        is_handler = bool(self._spec.on_change)
+        if self._reboots and self._judge.is_used:
+            for warning in await self._judge.guard.before_load(ctx, is_handler=False):
+                ctx.warn(warning)
+        if not (self._starts_service or (self._changes_service and is_handler)):
             return
-        warnings = await self._judge.guard.before_handler(ctx)
+        warnings = await self._judge.guard.before_load(ctx, is_handler=is_handler)
         if not warnings and self._judge.is_final_handler(self._spec):
             warnings = (await self._judge.settings.ask()).warnings
         for warning in warnings:

@@ -322,8 +322,8 @@ async def test_warns_of_params_that_prevent_a_login(bench, names, args, warning)
 
 async def test_reports_useradd_errors(bench: Workbench, names: TemporaryNames) -> None:
     name = names.new()
-    with pytest.raises(ModuleError, match="UID 0 is not unique") as caught:
-        await bench.apply("user", name=name, uid=0)
+    with pytest.raises(ModuleError, match="invalid user name") as caught:
+        await bench.apply("user", name=name * 3)
     assert caught.value.reason is Reason.MODULE_ERROR
 
 

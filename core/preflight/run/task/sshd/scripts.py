@@ -21,12 +21,21 @@ test_config() {{
   verdict=accepted output=
   [ -n "$sshd" ] || return 0
   [ -e "$main" ] || [ "$main" = {USUAL_MAIN_FILE} ] || return 0
-  output=$("$sshd" -t -f "$main" 2>&1 </dev/null) && return
+  output=$("$sshd" -t -f "$main" 2>&1 </dev/null) && {{ test_login; return; }}
   case $output in
     *'Missing privilege separation directory'*) ;;
     *'no hostkeys available'*) verdict=no_host_key ;;
     *) verdict=rejected ;;
   esac
+}}
+"""
+
+# A password with which preflight has just logged in works, whatever /etc/shadow says.
+_TEST_LOGIN = f"""\
+test_login() {{
+  [ -n "$connection" ] && [ "$main" = {USUAL_MAIN_FILE} ] && came_through_sshd || return 0
+  obstacle=$(ssh_obstacle "${{has_key:+$(hash_marker)}}" 2>/dev/null </dev/null)
+  [ -z "$obstacle" ] || verdict=locked_out output="$obstacle $login"
 }}
 """
 
@@ -75,28 +84,33 @@ restore() {
       mv -f "$staged" "$file"
   done
 }
+is_among() { case " $1 " in *" $verdict "*) ;; *) return 1 ;; esac; }
 test_config
-if [ $verdict = accepted ] || [ $verdict = "$before" ]; then
+found=$verdict complaint=$output
+if is_among "accepted $before $tolerated"; then
   result=fine
-elif [ $verdict = no_host_key ] && [ "$may_wait" ]; then
-  echo waits
-  exit
-elif [ "$may_restore" ]; then
-  complaint=$output result=restored
+elif is_among "$may_wait"; then
+  result=waits
+elif is_among "$may_restore"; then
+  result=restored
   restore
   test_config
-  [ $verdict = accepted ] || [ $verdict = "$before" ] || result=not_restored
+  is_among "accepted $before" || result=not_restored
+  # A command or a package may have made sshd load the lockout already.
+  if [ $found = locked_out ] && [ $verdict = accepted ] && [ "$reloads" ]; then
+    { systemctl reload ssh || systemctl reload sshd; } >/dev/null 2>&1
+  fi
 else
-  complaint=$output result=left
+  result=left
 fi
-[ $result = not_restored ] || rm -rf "$copies"
-printf '%s\\n%s' $result "${complaint-}"
+[ $result = not_restored ] || [ $result = waits ] || rm -rf "$copies"
+printf '%s %s\\n%s' $result $found "$complaint"
 """
 
 _COMPLAINT = """\
 [ -e "$main" ] || exit 0
 test_config
-[ $verdict != rejected ] || printf '%s' "$output"
+printf '%s\\n%s' $verdict "$output"
 """
 
 # A line from -o comes before all files. If that alters nothing, the line is already in effect.
@@ -133,25 +147,34 @@ def main_file_of(path: str) -> str:
     return path if posixpath.basename(path) == "sshd_config" else ""
 
 
-def save_script(main: str) -> str:
+def judge_script(main: str, login_prologue: str) -> str:
+    """Return the start of the next three scripts. Without the prologue, no login is tested."""
+    login = login_prologue or "connection=\n"
+    return login + _variables(main=main) + _FIND_SSHD + _TEST_LOGIN + _TEST
+
+
+def save_script(judge: str) -> str:
     """Copy a configuration unless sshd rejects it. Print sshd's verdict and the copies' folder."""
-    return _variables(main=main) + _FIND_SSHD + _TEST + _SAVE
+    return judge + _SAVE
 
 
-def settle_script(main: str, copies: str, before: str, *, may_wait: bool, may_restore: bool) -> str:
+def settle_script(
+    judge: str, copies: str, before: str, *, reloads: bool, **verdicts: Sequence[str]
+) -> str:
     """Restore the ``copies`` if the verdict is worse than ``before``.
 
-    The script prints its result, and then what sshd has said. Only the results ``waits`` and
+    ``verdicts`` lists those that are ``tolerated``, that ``may_wait`` and that ``may_restore``. The
+    script prints its result and the verdict, and then the complaint. Only the results ``waits`` and
     ``not_restored`` keep the copies.
     """
-    flags = {"may_wait": "yes" if may_wait else "", "may_restore": "yes" if may_restore else ""}
-    variables = _variables(main=main, copies=copies, before=before, **flags)
-    return variables + _FIND_SSHD + _TEST + _SETTLE
+    lists = {name: " ".join(each) for name, each in verdicts.items()}
+    variables = _variables(copies=copies, before=before, reloads="yes" if reloads else "", **lists)
+    return judge + variables + _SETTLE
 
 
-def complaint_script(main: str) -> str:
-    """Print why sshd rejects a configuration, if it does."""
-    return _variables(main=main) + _FIND_SSHD + _TEST + _COMPLAINT
+def complaint_script(judge: str) -> str:
+    """Print the verdict on a configuration, and then the complaint."""
+    return judge + _COMPLAINT
 
 
 def compare_script(main: str, lines: Sequence[SshdLine]) -> str:

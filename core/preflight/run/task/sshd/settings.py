@@ -40,7 +40,9 @@ class SshdSettings:
         for line in check.sshd_lines:
             if main := scripts.main_file_of(line.path):
                 subject = line.text if line.adds_up else line.keyword.lower()
-                self._lines.setdefault(main, {})[subject] = line
+                lines = self._lines.setdefault(main, {})
+                if not line.is_advisory or subject not in lines or lines[subject].is_advisory:
+                    lines[subject] = line
                 self._contexts[main] = ctx
 
     @property
@@ -78,4 +80,4 @@ def _ignored(line: SshdLine, main: str, used: str, rivals: Sequence[str]) -> Nam
     if posixpath.normpath(line.path) != main:
         fixes.append(f"make sure that an Include at the top of {main} matches this file")
     fix = ", or ".join(fixes) or "look for an earlier value in the files that it includes"
-    return _NAME.saying(f"{problem}: {fix}")
+    return _NAME.saying(f"{problem}: {fix}", is_advisory=line.is_advisory)

@@ -461,7 +461,7 @@ async def test_own_build_is_not_held_back(mine):
 async def test_files_that_a_later_task_writes_are_neither_older_nor_surplus(mine):
     def task(key, **effects):
         spec = TaskSpec(key=key, name=key, module="file", params={})
-        return Effects(task=Planned(spec, lambda _: True), **effects)
+        return Effects(task=Planned(spec, lambda _: True, Path("site.yml"), {}), **effects)
 
     writes = (*on_path("writes", f"{mine.dest}/a.mp4"), *on_path("writes", f"{mine.dest}/b.mp4"))
     content = Claim(("path",), CONTENT, [("content", "v2")])

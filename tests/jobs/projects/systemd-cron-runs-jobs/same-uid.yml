@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: Anna
+    user: {name: anna, uid: 0}

@@ -1,0 +1,4 @@
+become: true
+tasks:
+  - name: No SSH
+    service: {name: ssh, state: disabled}
