@@ -30,8 +30,8 @@ _OUTPUTS = {
 }
 COMMAND_WITHOUT_DASHES = "put the command after --, as in: exec -t lobby -- df -h"
 EXIT_CODES = """\
-Exit codes: 0 success; 1 a task or target failed;
-2 usage or configuration error; 3 refused;
+Exit codes: 0 success; 1 a task or target failed, or a guard stopped it;
+2 usage or configuration error; 3 cannot run on a target, or not as reviewed;
 4 changes pending (check --exit-code); 70 a bug; 130 cancelled."""
 
 

@@ -143,7 +143,9 @@ def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
     office, laptop, _ = team()
     office.git("checkout", "HEAD~")
     output = office.apply(code=1)
-    assert "you have applied site.yml" in output
+    assert output.count("you have applied site.yml") == 1  # for both targets
+    assert "a left alone [newer_commit]" in output
+    assert "failed  a: you have applied site.yml" in office.apply("-q", code=1)
     assert (
         "To roll back on purpose: preflight apply site.yml --ignore-warning newer_commit" in output
     )

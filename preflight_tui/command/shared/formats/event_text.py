@@ -58,6 +58,7 @@ from preflight.events import (
     WaveChanged,
     status_word,
 )
+from preflight.events.warning_gate import LEAVING_ALONE, was_left_alone
 from preflight.events.whole_lines import LineTail
 from preflight.plugins.crash_cause import without_stderr
 from preflight.warnings import Warn
@@ -211,6 +212,8 @@ class TextView:
                 self._task_output(event)
             case Diagnostic(level="warning") | PluginWarning():
                 self._warning(event)
+            case Diagnostic(level="error") if event.code in LEAVING_ALONE:
+                pass  # the report gives the reason, once for all targets
             case TaskOutput() if self._fail_lines is not None:
                 buffer = LineTail(self._fail_lines or None)
                 tail = self._tails.setdefault((event.target, event.task), buffer)
@@ -272,6 +275,8 @@ class TextView:
                 self._health_checked(event)
             case TargetFinished() if event.reason in (Reason.UNHEALTHY, Reason.HEALTH_UNKNOWN):
                 pass  # the verdict said it all
+            case TargetFinished() if was_left_alone(event) and not self._quiet:
+                self._write_event(event, ("left alone", "failed"), f" [{event.warning}]")
             case TargetFinished() if event.message and event.status != "unreachable":
                 label = event.status.replace("_", " ")
                 self._write_event(event, (label, event.status), ": ", one_line(event.message))
