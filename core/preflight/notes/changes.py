@@ -151,13 +151,15 @@ class ChangeTracker:
         return newer_commit(account, settings.note.project, settings.checkout)
 
     def compare(self, account: Account) -> NamedWarning | None:
-        """Return a warning if the target has work on this project that an apply could undo."""
+        """Return a warning if an apply could undo work on the target. A check is only advised."""
         if (settings := self._settings) is None:
             return None
         self._account = account
         self._known = _text_of_playbook(account, settings.note)
         self.overrules_note = _is_overruled(account, settings)
-        return _warning(account, settings)
+        if warning := _warning(account, settings):
+            warning.is_advisory = settings.only_checks
+        return warning
 
     async def identify(
         self, target: Target, log_in: LogIn, *, is_apply: bool, is_allowed: bool
@@ -364,19 +366,18 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
     if checkout.files_at:
         return _warning_for_bundle_without_commit(account, settings)
     notes = _notes_to_compare(account, settings)
-    if settings.is_bundle:
-        return _warning_for_bundle(notes, checkout)
+    if settings.is_bundle:  # it has no history, so only the dates of the commits are compared
+        newer = _newest_lacking(notes, checkout)
+        fix = f"stage a new bundle, {_GO_BACK}"
+        return newer and _has_applied(newer, f"which is newer than this bundle: {fix}")
     others = [note for note in notes if note.run not in settings.own_runs]
     # The person counts too, so that one's own work stops nothing once its record has been removed.
     colleagues = [
         note for note in _of_playbook(others, settings) if not note.is_by_same_person(settings.note)
     ]
     if newer := _newest_lacking(others, checkout) or _missed(colleagues, checkout):
-        user = newer.user or "somebody"
-        return Warn.NEWER_COMMIT.saying(
-            f"{user} has applied {_playbook_and_commit(newer)}, which is not in this checkout: "
-            f"pull or merge it first ({user} may have to push it), {_GO_BACK}"
-        )
+        fix = f"pull or merge it first ({newer.user or 'somebody'} may have to push it), {_GO_BACK}"
+        return _has_applied(newer, f"which is not in this checkout: {fix}")
     if edited := _latest_with_edits(colleagues, checkout):
         user = edited.user or "somebody"
         return Warn.NEWER_COMMIT.saying(
@@ -398,21 +399,16 @@ def _warning_without_git(account: Account, settings: ChangeSettings) -> NamedWar
     notes = [n for n in _notes(account) if n.committed_at and (n.project, n.folder) == place]
     if (newest := max(notes, key=lambda note: note.committed_at, default=None)) is None:
         return None
-    return Warn.NEWER_COMMIT.saying(
-        f"{newest.user or 'somebody'} has applied {_playbook_and_commit(newest)}, and Git cannot "
-        f"tell whether this checkout has it ({settings.checkout.refusal}): make `git log` work in "
-        "the project's folder, for example by installing Git or by setting its safe.directory"
+    problem = f"and Git cannot tell whether this checkout has it ({settings.checkout.refusal})"
+    example = "for example by installing Git or by setting its safe.directory"
+    return _has_applied(
+        newest, f"{problem}: make `git log` work in the project's folder, {example}"
     )
 
 
-def _warning_for_bundle(notes: list[ChangeNote], checkout: Checkout) -> NamedWarning | None:
-    """A bundle has no history, so only the dates of the commits are compared."""
-    if (newer := _newest_lacking(notes, checkout)) is None:
-        return None
-    return Warn.NEWER_COMMIT.saying(
-        f"{newer.user or 'somebody'} has applied {_playbook_and_commit(newer)}, which is newer "
-        f"than this bundle: stage a new bundle, {_GO_BACK}"
-    )
+def _has_applied(note: ChangeNote, problem_and_fix: str) -> NamedWarning:
+    applied = f"{note.user or 'somebody'} has applied {_playbook_and_commit(note)}"
+    return Warn.NEWER_COMMIT.saying(f"{applied}, {problem_and_fix}")
 
 
 def _warning_for_bundle_without_commit(

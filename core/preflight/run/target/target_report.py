@@ -148,11 +148,10 @@ class TargetReport:
             )
         )
         self.objection = None
-        settings = self._context.change_settings
         for warning in self._reasons_not_to_change(target, overtaking_run):
             if not self._context.run.warning_gate.policy.is_error(warning.name):
                 self._warn_once(warning)
-            elif warning.name is Warn.NEWER_COMMIT and settings and settings.only_checks:
+            elif warning.is_advisory:
                 self._objection_to_apply = warning
             else:
                 self.objection = self.objection or warning
