@@ -54,6 +54,7 @@ from preflight.secrets.hosts import resolve_credentials
 from preflight.sources.sync_memory import SyncMemory
 from preflight.system.locks import file_lock
 from preflight.validation.plugin_marks import MarkedValues
+from preflight.validation.secrets import passwords_for_plugins
 from preflight.warnings import Warn
 from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
@@ -335,7 +336,7 @@ def _refuse_bad_plugin_params(
         refuse_violations(prepared, [plan], certain_tasks([plan], names), handshakes)
         bundled = replace(plan, tasks=tasks, health=[])
         marked = MarkedValues(prepared.playbook, [bundled], handshakes)
-        for warning in marked.plaintext_passwords(even_if_named=True):
+        for warning in passwords_for_plugins(marked, is_bundle=True):
             if not warning.is_waived:
                 config.warn(warning)
         renderer = OfflineRenderer(plan.vars)

@@ -37,12 +37,10 @@ from preflight.bundles.private_sources import add_private_sources
 from preflight.bundles.provenance import defining_files, provenance, variant
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError, PreflightError
-from preflight.events.masking.names import is_password_key, is_plaintext_password
 from preflight.interfaces.declarations import SourceParams
 from preflight.modules.folders.ignored_folder import source_stamp
-from preflight.parsing.nested import texts_in, texts_with_paths
+from preflight.parsing.nested import texts_in
 from preflight.plan.inventory_reads import may_read_inventory
-from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plan.tags import NEVER
 from preflight.project.checkout import read_checkout
@@ -60,10 +58,10 @@ from preflight.sources.digests import BUNDLED_LINKS
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
 from preflight.system.listing import first_few
 from preflight.templating.inventory import Answers
-from preflight.templating.template import has_template
 from preflight.transfers.excludes import Excludes
 from preflight.transfers.listed_files import ListedFile, identity_of, written_among
 from preflight.transfers.source_folder import scan_now
+from preflight.validation.secrets import passwords_in_bundle
 from preflight.warnings import NamedWarning, Warn
 
 _PARTIAL_FILE = re.compile(
@@ -324,25 +322,8 @@ def _read_in_roles(
 
 
 def _plaintext_warnings(plan: BundledPlan) -> Iterator[NamedWarning]:
-    values: list[object] = [plan.vars, plan.plugins]
-    values += [{str(asked.path[-1]): answer.value} for asked, answer in plan.inventory or ()]
-    for task in (*plan.tasks, *plan.health):
-        if Warn.PLAINTEXT_PASSWORD not in task.ignored_warnings:
-            values += [task.params, task.become, task.for_each]
-            values += [action.inputs.given for action in task.actions]
-    roles = (action.role for action in actions_of([*plan.tasks, *plan.health]) if action.role)
-    values += [role.layers for role in roles]
-    renderer, bundled = OfflineRenderer(plan.vars), set(texts_in(plan.vars))
-    for keys, text in texts_with_paths((), values):
-        if has_template(text) and is_password_key(keys[-1]):
-            with suppress(PreflightError):  # as in password: "{{ pw }}", where pw is plain text
-                value = renderer.value(text, renderer.root).value
-                text = value if isinstance(value, str) and value in bundled else text
-        if is_plaintext_password(keys[-1], text):
-            hint = "run preflight secret encrypt NAME, and write secret:NAME"
-            yield Warn.PLAINTEXT_PASSWORD.saying(
-                f"the bundle would contain the value of {keys[-1]!r} in plain text: {hint}"
-            )
+    answers = [{str(asked.path[-1]): answer.value} for asked, answer in plan.inventory or ()]
+    return passwords_in_bundle(plan.vars, [plan.plugins, answers], [*plan.tasks, *plan.health])
 
 
 def _secrets(

@@ -17,7 +17,8 @@ from preflight.request import Request, without_values
 from preflight.validation.misread_values import ignored_at, misread_values, yaml_sources
 from preflight.validation.secrets import (
     invalid_recipients,
-    plaintext_passwords,
+    passwords_for_plugins,
+    passwords_in_file,
     recipient_mismatches,
     validate_secrets,
 )
@@ -173,15 +174,11 @@ def _in_sources(
 
 
 def _plaintext_passwords(prepared: Prepared) -> Iterator[NamedWarning]:
-    find = partial(
-        plaintext_passwords,
-        playbook=prepared.playbook,
-        plans=prepared.plans,
-        inventory=prepared.project.sources,
-    )
+    playbook, plans, inventory = prepared.playbook, prepared.plans, prepared.project.sources
+    find = partial(passwords_in_file, playbook=playbook, plans=plans, inventory=inventory)
     yield from _in_sources(find, prepared)
     if marked := marked_values(prepared):
-        yield from marked.plaintext_passwords()
+        yield from passwords_for_plugins(marked, is_bundle=False)
 
 
 def _deprecated_params(prepared: Prepared) -> Iterator[NamedWarning]:

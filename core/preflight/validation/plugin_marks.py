@@ -8,8 +8,7 @@ from itertools import filterfalse
 from typing import TYPE_CHECKING
 
 from preflight.errors import PreflightError
-from preflight.events.masking.names import is_plaintext_password
-from preflight.parsing.nested import as_dict, texts_with_paths
+from preflight.parsing.nested import as_dict
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.descriptors import Descriptor
@@ -17,7 +16,7 @@ from preflight.plugins.schema_marks import SchemaMarks, key_name
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.templating.template import has_template
 from preflight.validation.prerender import later_items, prerender, prerender_item
-from preflight.warnings import NamedWarning, Warn
+from preflight.warnings import NamedWarning
 
 if TYPE_CHECKING:
     from preflight.plugins.protocol import Handshake
@@ -34,8 +33,8 @@ class MarkedValues:
         plans: Sequence[TargetPlan],
         schemas: Mapping[str, Handshake | Descriptor],
     ) -> None:
-        self._playbook = playbook
-        self._plans = plans
+        self.playbook = playbook
+        self.plans = plans
         self._schemas = schemas
 
     def secrets(self) -> Iterator[str]:
@@ -50,32 +49,16 @@ class MarkedValues:
             key = task.key if task else subject
             if key not in warned and (warning := marks.deprecation(subject, values)):
                 warned.add(key)
-                yield self._located(warning, task)
+                yield self.located(warning, task)
 
-    def plaintext_passwords(self, *, even_if_named: bool = False) -> Iterator[NamedWarning]:
-        """Yield a warning for each plain password.
-
-        Without ``even_if_named``, leave out those that the name of their key already reports.
-        """
-        written: list[object] = [self._playbook.plugins, *(plan.vars for plan in self._plans)]
-        written += [[task.params, task.for_each] for task in self._playbook.tasks]
-        named = () if even_if_named else _named_passwords(written)
-        warned: set[tuple[str, str]] = set()
+    def passwords(self) -> Iterator[tuple[str, TaskSpec | None, str, str]]:
+        """Yield each value that is marked as a password, after its subject, task and key."""
         for subject, task, marks, values in self._values():
             for path, text in marks.passwords(values):
-                place = (task.key if task else subject, key_name(path))
-                is_plain = not has_template(text) and is_plaintext_password("password", text)
-                if is_plain and place not in warned and text not in named:
-                    warned.add(place)
-                    warning = Warn.PLAINTEXT_PASSWORD.saying(
-                        f"{subject}: {place[1]} is a plain-text password: "
-                        "run preflight secret encrypt NAME, use secret:NAME, "
-                        "or pass it in a variable with --secret-var"
-                    )
-                    yield self._located(warning, task)
+                yield subject, task, key_name(path), text
 
-    def _located(self, warning: NamedWarning, task: TaskSpec | None) -> NamedWarning:
-        return task.warning(warning) if task else self._playbook.warning(warning, "plugins")
+    def located(self, warning: NamedWarning, task: TaskSpec | None) -> NamedWarning:
+        return task.warning(warning) if task else self.playbook.warning(warning, "plugins")
 
     def _values(self) -> Iterator[tuple[str, TaskSpec | None, SchemaMarks, _Values]]:
         """Yield each config, and the params of each item of each task, for each target."""
@@ -84,8 +67,8 @@ class MarkedValues:
             of_params = SchemaMarks.of(schemas, "params_schema")
             if not (of_config or of_params):
                 continue
-            config = as_dict(self._playbook.plugins.get(name))
-            for plan in self._plans:
+            config = as_dict(self.playbook.plugins.get(name))
+            for plan in self.plans:
                 renderer = OfflineRenderer(plan.vars)
                 if of_config:
                     yield f"the config of {name}", None, of_config, known_config(config, renderer)
@@ -111,8 +94,3 @@ def known_config(config: _Values, renderer: OfflineRenderer) -> _Values:
             if (rendered := renderer.value(written, renderer.root)).is_known:
                 known[key] = rendered.value
     return known
-
-
-def _named_passwords(values: object) -> set[str]:
-    pairs = texts_with_paths((), values)
-    return {text for keys, text in pairs if keys and is_plaintext_password(keys[-1], text)}

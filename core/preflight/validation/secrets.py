@@ -1,29 +1,39 @@
-"""Validate a project's secrets, and warn about passwords in plain text."""
+"""Validate a project's secrets, and decide ``plaintext_password`` for every kind of input."""
 
 from __future__ import annotations
 
+import re
 from base64 import b64decode
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from preflight.errors import ConfigError, PreflightError, Problem
-from preflight.events.masking.names import is_plaintext_password
+from preflight.events.masking.credentials import has_credential
+from preflight.events.masking.names import is_password_key, is_plaintext_password, is_sensitive_name
 from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.parsing.source import Source, read_source
+from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.model import Action, Playbook, TaskSpec
+from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
 from preflight.project.root import CONFIG_NAME
 from preflight.secrets.identities import normalize_age
 from preflight.secrets.recipient_lists import has_other_recipients
 from preflight.secrets.usage import used_names
 from preflight.secrets.vault import Vault
-from preflight.templating.scope import REFERENCE
+from preflight.templating.scope import REFERENCE, has_template
 from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.validation.plugin_marks import MarkedValues
 
 _STANZA = b"-> "
 _GREASE = b"-grease"  # dummy stanzas that age adds to keep parsers tolerant
 
 _WHILE_MOVING = "see preflight help passwords while you move"
+_ENCRYPT = "run preflight secret encrypt NAME"
+_SHORT_PASSWORD_NAME = re.compile(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
 
 
 def validate_secrets(
@@ -53,7 +63,7 @@ def validate_secrets(
     return [*errors, *failures], warnings
 
 
-def plaintext_passwords(
+def passwords_in_file(
     source: Source, playbook: Playbook, plans: Sequence[TargetPlan], inventory: Sequence[Source]
 ) -> Iterator[NamedWarning]:
     """Report the values in a YAML file that look like plain-text passwords.
@@ -66,13 +76,81 @@ def plaintext_passwords(
         fix = f"override it with secret:NAME in a file that Ansible does not read: {_WHILE_MOVING}"
     elif source in (*inventory, *playbook.role_sources):
         fix += f", unless Ansible reads this file too: {_WHILE_MOVING}"
-    message = f"looks like a plain-text password: run preflight secret encrypt NAME, {fix}"
+    message = f"looks like a plain-text password: {_ENCRYPT}, {fix}"
     for keys, text in texts_with_paths((), source.data):
         if not keys or keys[0] in ("secrets", "warnings"):
             continue
         is_overridden = has_defaults and all(keys[0] in plan.vars for plan in plans)
         if not is_overridden and is_plaintext_password(keys[-1], text):
             yield Warn.PLAINTEXT_PASSWORD.about(source.problem(message, keys))
+
+
+def passwords_for_plugins(marked: MarkedValues, *, is_bundle: bool) -> Iterator[NamedWarning]:
+    """Report each plain value that a plugin's schema marks as a password."""
+    written: list[object] = [marked.playbook.plugins, *(plan.vars for plan in marked.plans)]
+    written += [[task.params, task.for_each] for task in marked.playbook.tasks]
+    pairs = () if is_bundle else texts_with_paths((), written)  # passwords_in_file reports these
+    named = {text for keys, text in pairs if is_plaintext_password(keys[-1], text)}
+    fix = f"{_ENCRYPT}, use secret:NAME, or pass it in a variable with --secret-var"
+    warnings: dict[tuple[str, str], NamedWarning] = {}
+    for subject, task, key, text in marked.passwords():
+        if not has_template(text) and is_plaintext_password("password", text) and text not in named:
+            message = f"{subject}: {key} is a plain-text password: {fix}"
+            warning = marked.located(Warn.PLAINTEXT_PASSWORD.saying(message), task)
+            warnings.setdefault((task.key if task else subject, key), warning)
+    yield from warnings.values()
+
+
+def passwords_in_bundle(
+    variables: dict[str, object], other_values: object, tasks: Sequence[TaskSpec]
+) -> Iterator[NamedWarning]:
+    """Report the plain-text passwords among all that a bundle would store."""
+    values: list[object] = [variables, other_values]
+    for task in tasks:
+        if Warn.PLAINTEXT_PASSWORD not in task.ignored_warnings:
+            values += [task.params, task.become, task.for_each]
+            values += [action.inputs.given for action in task.actions]
+    values += [action.role.layers for action in actions_of(tasks) if action.role]
+    renderer, bundled = OfflineRenderer(variables), set(texts_in(variables))
+    for keys, text in texts_with_paths((), values):
+        if has_template(text) and is_password_key(keys[-1]):
+            with suppress(PreflightError):  # as in password: "{{ pw }}", where pw is plain text
+                value = renderer.value(text, renderer.root).value
+                text = value if isinstance(value, str) and value in bundled else text
+        if is_plaintext_password(keys[-1], text):
+            problem = f"the bundle would contain the value of {keys[-1]!r} in plain text"
+            yield Warn.PLAINTEXT_PASSWORD.saying(f"{problem}: {_ENCRYPT}, and write secret:NAME")
+
+
+def secret_overrides(overrides: Iterable[str]) -> Iterator[tuple[str, str]]:
+    """Yield the name and value of each ``-e`` that looks like a secret."""
+    for name, _, value in (override.partition("=") for override in overrides):
+        is_literal = value not in ("", "true", "false") and not value.startswith(REFERENCE)
+        if is_literal and (is_sensitive_name(name.split(".")[-1]) or has_credential(value)):
+            yield name, value
+
+
+def passwords_in_record(overrides: Iterable[str]) -> Iterator[NamedWarning]:
+    """Report each ``-e`` that looks like a secret. The run stores it, as a retry needs it."""
+    for name, _ in secret_overrides(overrides):
+        problem = f"-e {name} may be printed, and is stored in plain text"
+        yield _override_warning(name, problem, "use --secret-var")
+
+
+def passwords_in_review(overrides: Iterable[str]) -> Iterator[NamedWarning]:
+    """Report each ``-e`` that looks like a password, and that ``check --save`` would store."""
+    for override in overrides:
+        name, _, value = override.partition("=")
+        is_literal = bool(value) and not value.startswith((REFERENCE, "{{"))
+        if is_literal and (has_credential(override) or _SHORT_PASSWORD_NAME.search(name)):
+            problem = f"--save stores -e {name} in plain text, and it looks like a password"
+            yield _override_warning(name, problem, f"use --secret-var {name} instead")
+
+
+def _override_warning(name: str, problem: str, fix: str) -> NamedWarning:
+    if name.startswith("ansible_") and name.endswith(("_pass", "_password")):
+        fix = "see 'preflight help ansible_setting_lost'"  # --secret-var would not work either
+    return Warn.PLAINTEXT_PASSWORD.saying(f"{problem}: {fix}")
 
 
 def _try_decrypt(

@@ -35,9 +35,6 @@ HIDDEN_IN_SOURCE_EXCERPT = lazy_pattern(
 )
 """A name (group 1), even a misspelt one, and the rest of its line in a file that may not parse."""
 
-WARNED_IN_SAVED_REVIEW = lazy_pattern(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
-"""A variable that ``--save`` warns of, besides those that :mod:`.credentials` recognises."""
-
 PASSWORD_HASH = lazy_pattern(
     r"!*\$(1|2[abxy]?|[567]|g?y|apr1|md5|sha1|argon2\w+)[$,]\S*\$[./+=A-Za-z0-9]{22,}"
 )

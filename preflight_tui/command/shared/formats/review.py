@@ -12,16 +12,13 @@ from msgspec.structs import replace
 from preflight.errors import ConfigError
 from preflight.events import Event, RunFinished
 from preflight.events.bus import Sink
-from preflight.events.masking.credentials import has_credential
-from preflight.events.masking.names import WARNED_IN_SAVED_REVIEW
 from preflight.request import (
     Request,
     read_reviewed,
     reviewed_request,
     write_reviewed,
 )
-from preflight.warnings import Warn
-from preflight_tui.command.shared.credentials.secret_vars import safer_way
+from preflight.validation.secrets import passwords_in_review
 from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.rollout_markdown import rollout_markdown
@@ -93,16 +90,8 @@ class ReviewWriter:
         engine.add_sink(self._differences.update)
         engine.call_at_end(lambda: self._write(request, engine))
         self._encrypted_key = engine.encrypted_review_key()
-        for override in engine.stored_request.overrides:
-            name, _, value = override.partition("=")
-            is_literal = bool(value) and not value.startswith(("secret:", "{{"))
-            if is_literal and (has_credential(override) or WARNED_IN_SAVED_REVIEW.search(name)):
-                engine.warn_at_start(
-                    Warn.PLAINTEXT_PASSWORD.saying(
-                        f"--save stores -e {name} in plain text, and it looks like a password: "
-                        + safer_way(name, f"use --secret-var {name} instead")
-                    )
-                )
+        for warning in passwords_in_review(engine.stored_request.overrides):
+            engine.warn_at_start(warning)
 
     def _write(self, request: Request, engine: Engine) -> None:
         request = replace(request, overrides=engine.stored_request.overrides, withheld=())

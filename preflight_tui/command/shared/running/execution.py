@@ -24,11 +24,11 @@ from preflight.records.run_folders import RECORD_NAME
 from preflight.request import Request
 from preflight.run.sudo.link import Consoles
 from preflight.run.sudo.questions import Keyring, Questions
+from preflight.validation.secrets import passwords_in_record
 from preflight.warnings import NamedWarning
 from preflight_tui.command.shared.credentials.prompts import launcher_channel
 from preflight_tui.command.shared.credentials.secret_vars import (
     hiding_plain_secrets,
-    plain_secret_warnings,
 )
 from preflight_tui.command.shared.credentials.sudo_prompt import TerminalPrompt, has_terminal
 from preflight_tui.command.shared.formats.event_output import sink_for
@@ -67,7 +67,7 @@ def run_request(
     masked = masked_override_values(prepared)  # these are neither printed nor stored
     given = (text for text in getattr(args, "var", []) if text in prepared.request.overrides)
     plain = [text for text in given if text.partition("=")[2] not in masked]
-    warnings = [*warnings, *plain_secret_warnings(plain)]
+    warnings = [*warnings, *passwords_in_record(plain)]
     warnings += prepared.service_warnings()
     prepared = replace(prepared, retry_warnings=[*prepared.retry_warnings, *warnings])
 
