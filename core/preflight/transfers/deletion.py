@@ -13,7 +13,7 @@ from preflight.module_support.params import invalid, is_windows_path
 from preflight.transfers.folders import Commit
 from preflight.transfers.goal import Goal
 from preflight.transfers.tree import Tree
-from preflight.warnings import Warn
+from preflight.warnings import NamedWarning, Warn
 
 _FILE_MANAGER_NAMES = (".ds_store", "thumbs.db", "desktop.ini")
 _PLACEHOLDERS = (
@@ -85,12 +85,13 @@ def check_emptying(goal: Goal, dest: Tree, steps: Commit, ctx: TaskContext) -> N
             problem += f", so delete would empty {goal.path}"
             raise EmptySourceError(f"{problem}: {fix}", goal.origin)
     elif not goal.kept and any(is_content(n, gone[n]) and n not in goal.own_files for n in lost):
-        problem = f"the source {goal.origin} has only placeholders"
-        ctx.warn(
-            Warn.FOLDER_EMPTIED.saying(
-                f"{problem}, so delete would empty {goal.path}: add the files to the source"
-            )
-        )
+        ctx.warn(folder_emptied(goal, "only placeholders", "empty", "add the files to the source"))
+
+
+def folder_emptied(goal: Goal, source_has: str, loss: str, fix: str) -> NamedWarning:
+    """Return the warning for a source without content. The folder's path follows ``loss``."""
+    problem = f"the source {goal.origin} has {source_has}, so delete would {loss} {goal.path}"
+    return Warn.FOLDER_EMPTIED.saying(f"{problem}: {fix}")
 
 
 def build_folder(args: Args) -> object:

@@ -19,14 +19,13 @@ from preflight.builtin_actions import folder_rules
 from preflight.events import RejectedFile
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.undoing import is_forbidden
-from preflight.transfers.deletion import is_content, is_placeholder
+from preflight.transfers.deletion import folder_emptied, is_content, is_placeholder
 from preflight.transfers.goal import Goal, Item
 from preflight.transfers.posix import PosixFolders
 from preflight.transfers.reconnecting import reconnecting
 from preflight.transfers.staged_names import StagedNames, rejected_name, verdicts_among
 from preflight.transfers.staging import staged_name
 from preflight.transfers.tree import Tree
-from preflight.warnings import Warn
 
 
 def without_litter(goal: Goal, ctx: TaskContext) -> Goal:
@@ -60,12 +59,8 @@ def check_content_remains(
     lost = folder._replace(names=[name for name in removals if dest.entries[name].kind == "file"])
     left = folder._replace(names=[*folder.names, *(goal.kept & dest.entries.keys())])
     if trial.candidates(lost) and not trial.candidates(left):
-        ctx.warn(
-            Warn.FOLDER_EMPTIED.saying(
-                f"the source {goal.origin} has nothing that the player can show, so delete would "
-                f"leave nothing to show in {goal.path}: add the videos or images to the source"
-            )
-        )
+        source_has, loss = "nothing that the player can show", "leave nothing to show in"
+        ctx.warn(folder_emptied(goal, source_has, loss, "add the videos or images to the source"))
 
 
 async def reject_known_files(goal: Goal, dest: Tree, ctx: TaskContext) -> Goal:

@@ -65,14 +65,14 @@ from preflight.sources.digests import DIGESTS
 from preflight.sources.git_ignored import ANY_NAME, Ignored
 from preflight.sources.sync_memory import SyncedFolder, bundled_origin
 from preflight.system.threads import run_in_thread
-from preflight.transfers.deletion import is_content, is_placeholder
+from preflight.transfers.deletion import folder_emptied, is_content, is_placeholder
 from preflight.transfers.digests import digests_known_since
 from preflight.transfers.goal import Goal
 from preflight.transfers.hashing import fill_digests
 from preflight.transfers.names import fold_name
 from preflight.transfers.other_tasks import managed_by_others, set_by_others
 from preflight.transfers.tree import Tree
-from preflight.warnings import NamedWarning, Warn
+from preflight.warnings import Warn
 
 _DOUBTFUL = FileHistory(is_doubtful=True)
 _MIRRORING = {Warn.FOLDER_EMPTIED, Warn.OTHERS_FILES_DELETED}
@@ -230,7 +230,8 @@ class IgnoredFiles:
             kept = await keep_from_deletion(kept, cause, self._goal, self._dest, ctx, stops=True)
         lost = [name for name in self._removable if not histories[name].is_single]
         if lost and await self._has_only_exceptions():
-            ctx.warn(_last_files_warning(self._goal, lost))
+            source_has, loss = "none of its Git-ignored files left", f"remove {named(lost)} from"
+            ctx.warn(folder_emptied(self._goal, source_has, loss, "put them back"))
         return frozenset(kept)
 
     async def _has_only_exceptions(self) -> bool:
@@ -494,10 +495,3 @@ def _stamp_of(names: Collection[str], tree: Tree) -> str:
     """Return a digest that changes if one of these files is written, or if the names differ."""
     stamps = sorted((name, tree.entries[name].stamp) for name in names if _is_real_file(name))
     return hashlib.sha256(ascii(stamps).encode()).hexdigest()[:16] if stamps else ""
-
-
-def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
-    return Warn.FOLDER_EMPTIED.saying(
-        f"the source {goal.origin} has none of its Git-ignored files left, so delete would remove "
-        f"{named(removed)} from {goal.path}: put them back"
-    )

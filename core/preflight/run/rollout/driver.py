@@ -322,14 +322,9 @@ class Rollout:
         halts.has_succeeded = has_proof and not self._is_over
 
     def _halt_for(self, absent: set[str]) -> None:
-        names = first_few(sorted(absent), _MAX_NAMES)
-        advice = self._judge.ways_on_without(absent)
-        reason = (
-            f"a halt is open at {names}, "
-            f"so the others wait until a rollout has passed there: {advice}"
-        )
-        self._emit(warning_event(Warn.BROKEN_TARGET_ABSENT.saying(reason)))
-        self._halt(reason, waits_for=absent)
+        warning = broken_target_absent(absent, self._judge.ways_on_without(absent), waits=True)
+        self._emit(warning_event(warning))
+        self._halt(warning.text, waits_for=absent)
 
     async def _run_wave(self, wave: PlannedWave) -> None:
         """Run rounds until no member of the wave is waiting."""
@@ -654,7 +649,7 @@ class Rollout:
         answered = {member.name for member in members if member.has_reported}
         if waves and not self._waits_for_absent and (absent := self._awaited - answered):
             advice = self._judge.ways_on_without(absent)
-            self._emit(warning_event(broken_target_absent(absent, advice)))
+            self._emit(warning_event(broken_target_absent(absent, advice, waits=False)))
 
     def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:
         names = [member.name for member in members]

@@ -131,11 +131,11 @@ def left_behind(passed: Collection[str]) -> NamedWarning:
     )
 
 
-def broken_target_absent(names: Collection[str], advice: str) -> NamedWarning:
-    text = (
-        f"a halt is open at {first_few(sorted(names), _MAX_NAMES)}, and this run cannot "
-        "try the change there first, so it may break another machine"
-    )
+def broken_target_absent(names: Collection[str], advice: str, *, waits: bool) -> NamedWarning:
+    result = "and this run cannot try the change there first, so it may break another machine"
+    if waits:
+        result = "so the others wait until a rollout has passed there"
+    text = f"a halt is open at {first_few(sorted(names), _MAX_NAMES)}, {result}"
     return Warn.BROKEN_TARGET_ABSENT.saying(f"{text}: {advice}")
 
 
