@@ -5,8 +5,8 @@ need, ``layout.py`` gives the files their names in the bundle, the tasks are rew
 names, and ``writer.py`` writes the zip file. See ``docs/reference/bundle-format.md`` for the
 result.
 
-The same inputs must give the same bytes, so names are sorted and the timestamp does not come from
-the clock. A bundle holds only the variables and secrets that its own tasks use.
+The same inputs must give the same bytes, apart from the timestamp outside Git, so names are sorted.
+A bundle holds only the variables and secrets that its own tasks use.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from preflight.bundles.manifest import (
 from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, encode_plan
 from preflight.bundles.plugins import StagedPlugin
 from preflight.bundles.private_sources import add_private_sources
-from preflight.bundles.provenance import defining_files, provenance, variant
+from preflight.bundles.provenance import provenance, variant
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError, PreflightError
 from preflight.interfaces.declarations import SourceParams
@@ -165,9 +165,8 @@ def stage(
     # Describe the bundle. The writer adds the checksums to the manifest.
     files = _list_files(dependencies, layout, playbook, Path(os.path.abspath(path)))
     secrets = _secrets(plan, config, dependencies.secrets)
-    inputs = [*defining_files(config.playbook, config.project), *map(config.vault.path, secrets)]
-    commit, modified, timestamp = provenance(config.project.folder, [*inputs, *files.values()])
     checkout = read_checkout(config.project.folder, "")
+    commit, modified, timestamp = provenance(config.project.folder, checkout.committed_at)
     manifest = Manifest(
         format_version=FORMAT_VERSION,
         playbook=config.playbook.name,

@@ -414,7 +414,7 @@ def _has_applied(note: ChangeNote, problem_and_fix: str) -> NamedWarning:
 def _warning_for_bundle_without_commit(
     account: Account, settings: ChangeSettings
 ) -> NamedWarning | None:
-    """Compare the times of the newest files, unless other flags may have chosen older files.
+    """Compare the times of staging, unless other flags have chosen other content.
 
     A bundle from before 0.18.0 has no variant, and is compared with all.
     """
@@ -423,8 +423,8 @@ def _warning_for_bundle_without_commit(
         is_comparable = note.project == own.project and own.variant in ("", note.variant)
         if is_comparable and note.files_at > own.files_at:
             return Warn.NEWER_COMMIT.saying(
-                f"{note.user or 'somebody'} has applied {note.playbook} with newer files than this "
-                f"bundle has: save the playbook again and stage a new bundle, {_GO_BACK}"
+                f"{note.user or 'somebody'} has applied {note.playbook} from a bundle that was "
+                f"staged after this one: stage a new bundle, {_GO_BACK}"
             )
     return None
 

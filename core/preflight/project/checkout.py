@@ -52,7 +52,7 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
     incoming: frozenset[str] = frozenset()  # fetched from the upstream, and not merged yet
     unmerged: frozenset[str] = frozenset()  # of the default branch, if this is another one
     refusal: str = ""  # why Git cannot read the checkout; then only ``folder`` is known besides
-    files_at: int = 0  # of a bundle without a commit: the Unix time of its newest file
+    files_at: int = 0  # of a bundle without a commit: the Unix time of its staging
     variant: str = ""  # see Manifest.variant
 
     def is_behind(self, commit: str, committed_at: int) -> bool:

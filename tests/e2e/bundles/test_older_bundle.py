@@ -1,18 +1,18 @@
-"""Without Git, the times of their files tell an older bundle from a newer one."""
+"""Without Git, the times of their staging tell an older bundle from a newer one."""
 
 import json
 import os
-import time
 
 import pytest
 
+from tests.support.command import environment, preflight
 from tests.support.site import Site
 
 PAST = 1_600_000_000
 
 
 class Museum(Site):
-    """A project whose files all have the time ``PAST`` after each ``stage``."""
+    """A project without Git."""
 
     def define(self, word, project="museum"):
         hosts = [{"name": "here", "transport": "local"}]
@@ -37,19 +37,16 @@ def site(tmp_path):
     for name in ("old", "new"):
         site.write(f"{name}.txt", name)
     site.playbook({"file": {"src": "{{ word }}.txt", "dest": f"{tmp_path}/page"}})
-    site.age()
-    site.stage("first")
+    long_ago = environment(site.folder, SOURCE_DATE_EPOCH=str(PAST))
+    staged = preflight(
+        site.folder, "stage", "site.yml", "--bundle-output-dir", "first", env=long_ago
+    )
+    assert staged.code == 0, staged
     return site
 
 
-@pytest.mark.parametrize("edited", ["source", "inventory", "playbook"])
-def test_an_older_bundle_replaces_a_newer_one_only_on_purpose(site, edited):
-    if edited == "source":
-        site.write("old.txt", "new")
-    elif edited == "inventory":
-        site.define("new")
-    else:
-        site.write("site.yml", site.read("site.yml").replace("{{ word }}", "new"))
+def test_an_older_bundle_replaces_a_newer_one_only_on_purpose(site):
+    site.define("new")
     site.stage("second")
     site.install("first")
     site.install("second")
@@ -59,29 +56,15 @@ def test_an_older_bundle_replaces_a_newer_one_only_on_purpose(site, edited):
     assert site.read("page") == "old"
 
 
-def test_an_old_file_returns_once_the_playbook_is_saved_again(site):
+def test_a_new_bundle_applies_although_its_files_are_older(site):
     site.write("old.txt", "new")
     site.stage("second")
     site.install("second")
     site.write("old.txt", "restored")
     site.age()
     site.stage("third")
-    assert "save the playbook again" in site.install("third", code=1)
-    (site.folder / "site.yml").touch()
-    site.stage("third")
     site.install("third")
     assert site.read("page") == "restored"
-
-
-def test_a_file_from_the_future_holds_no_later_bundle_back(site):
-    site.write("old.txt", "new")
-    os.utime(site.folder / "old.txt", (time.time() + 86400,) * 2)
-    site.stage("second")
-    site.install("second")
-    site.write("old.txt", "newest")
-    site.stage("third")
-    site.install("third")
-    assert site.read("page") == "newest"
 
 
 @pytest.mark.parametrize("differs", ["flags", "project"])

@@ -146,9 +146,17 @@ def test_zipapp_needs_only_python_and_no_network(site):
     assert (site.out / "words").read_text() == "hello cinema\n"
 
 
-def test_staging_is_reproducible(site):
+def test_staging_is_reproducible_in_git_even_with_edits(site):
+    long_ago = {**os.environ, "GIT_COMMITTER_DATE": "2020-01-02T03:04:05Z"}
+    git = ["git", "-c", "user.name=A", "-c", "user.email=a@example.org"]
+    for args in (["init"], ["add", "site.yml"], ["commit", "-m", "Start"]):
+        subprocess.run(
+            [*git, *args], cwd=site.project, env=long_ago, check=True, capture_output=True
+        )
     site.stage("-t", "lobby")
     first = site.lobby.read_bytes()
+    with zipfile.ZipFile(site.lobby) as bundle:
+        assert json.loads(bundle.read("manifest.json"))["made"] == "2020-01-02T03:04:05Z"
     site.stage("-t", "lobby")
     assert site.lobby.read_bytes() == first
 
