@@ -15,6 +15,7 @@ class Neighbour(NamedTuple):
 
     spec: TaskSpec
     args: Mapping[str, object]
+    is_alternative: bool = False  # it has the name of the task that asks, and tags leave it out
 
 
 class AppliedItem(msgspec.Struct, frozen=True, kw_only=True):
@@ -26,8 +27,16 @@ class AppliedItem(msgspec.Struct, frozen=True, kw_only=True):
     playbook: str
     name: str
     args: dict[str, str | None]
+    has_same_name: bool  # as the task that asks
     is_written_alike: bool  # its params equal those of the task that asks, before rendering
     is_latest: bool  # it has succeeded since the task that asks last did
+
+
+def have_same_name(task: TaskSpec, other: TaskSpec) -> bool:
+    """Compare the written names of two tasks, and of the steps that use their actions."""
+    ours, theirs = ([step.name for step in (each, *each.actions)] for each in (task, other))
+    is_unnamed = ours == [task.module]
+    return ours == theirs and not is_unnamed
 
 
 class Neighbours:

@@ -15,6 +15,7 @@ from preflight.module_support.sections import Format, has_effect
 from preflight.warnings import NamedWarning, Warn
 
 OWN_MARKER = 'give each additional block its own marker, as in marker: "# {mark} media servers"'
+_SAME_NAME = "If a task is to replace the block of an earlier apply, give both tasks the same name"
 _MODULE = "file_line"
 
 
@@ -22,7 +23,7 @@ def preceding(path: str, ctx: TaskContext, file_format: Format) -> Preceding:
     """Return what the playbook's earlier edits of a file say about the section of a new line."""
     found = Preceding()
     plain_lines: set[str] = set()
-    for spec, args in ctx.run.neighbours.around(_MODULE, path, ctx.item_index)[0]:
+    for spec, args, _ in ctx.run.neighbours.around(_MODULE, path, ctx.item_index)[0]:
         lines = list(filter(has_effect, _text(args).splitlines()))
         if is_absent(args) or not lines:
             continue
@@ -50,7 +51,7 @@ def preceding_removal(path: str, own: Args, ctx: TaskContext, file_format: Forma
         return text if is_heading else ""
 
     earlier, later = (
-        [heading_of(args) for spec, args in items if spec.key == ctx.task]
+        [heading_of(args) for spec, args, _ in items if spec.key == ctx.task]
         for items in ctx.run.neighbours.around(_MODULE, path, ctx.item_index)
     )
     if heading_of(own):
@@ -78,10 +79,10 @@ async def erased_block(
     # In a dry run, the earlier blocks have not reached the file.
     is_pending = any(reaches(touch, path_resource(path)) for touch in ctx.unapplied)
     for items, is_certain in ((earlier, is_pending), (later, False)):
-        for spec, other in items:
+        for spec, other, is_alternative in items:
             theirs = normal_block(_text(other))
             is_rival = _shares_marker(args, other) and not spec.builtin_action and theirs != block
-            if is_rival and (is_certain or theirs == in_file):
+            if is_rival and not is_alternative and (is_certain or theirs == in_file):
                 return [_refusal(path, "another item" if spec.key == ctx.task else repr(spec.name))]
     if in_file in (None, block):
         return []
@@ -101,7 +102,7 @@ def _until_removal(items: Iterable[Neighbour]) -> list[Neighbour]:
 def _owns_block(item: AppliedItem, path: str, args: Args, in_file: str) -> bool:
     other = {name: "?" if value is None else value for name, value in item.args.items()}
     is_same_file = path_resource(other.get("path", "")) == path_resource(path)
-    if not (is_same_file and _shares_marker(args, other)):
+    if item.has_same_name or not (is_same_file and _shares_marker(args, other)):
         return False
     if (theirs := item.args["block"]) is None:
         return item.is_latest and not item.is_written_alike
@@ -122,7 +123,7 @@ def _shares_marker(args: Args, other: Args) -> bool:
 
 def _refusal(path: str, owner: str) -> NamedWarning:
     problem = f"{path}: the task would erase the block of {owner}, as both have the default marker"
-    return Warn.SHARED_BLOCK_MARKER.saying(f"{problem}: {OWN_MARKER}")
+    return Warn.SHARED_BLOCK_MARKER.saying(f"{problem}: {OWN_MARKER}. {_SAME_NAME}")
 
 
 def _text(args: Args) -> str:

@@ -88,6 +88,10 @@ ignores a line for all logins after the last task, for example because an includ
 The task writes a `block` between two marker lines. `{mark}` becomes `BEGIN` in the first marker
 line, and `END` in the second. Give each block in a file its own `marker`.
 
+Two tasks with the same `name`, or with the same explicit `marker`, mean the same block, unless both
+run in one apply. A copy of a playbook can therefore edit the block of its original. Any other task
+fails with `shared_block_marker` instead of erasing the block.
+
 ## Search and replace with a regular expression
 
 Write patterns in single quotes, so that YAML keeps their backslashes. A search is limited to two

@@ -210,6 +210,7 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     scope: Scope
     requirements: RequirementChecker
     tasks: Sequence[TaskSpec] = ()
+    skipped_by_tag: frozenset[str] = frozenset()
     note: NoteKeeper = msgspec.field(default_factory=NoteKeeper)
     change_tracker: ChangeTracker = msgspec.field(default_factory=ChangeTracker)
     only_checks: bool = False

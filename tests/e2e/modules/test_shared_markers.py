@@ -67,3 +67,27 @@ def test_worker_process_knows_the_other_playbook(site):
     flags = ("--processes", "2")
     assert NAME in apply(site, "sounds.yml", block(site, "sounds"), code=1, flags=flags)
     assert blocks(site) == ["films"]
+
+
+def test_the_same_name_lets_another_playbook_replace_the_block(site):
+    apply(site, "site.yml", {"name": "Servers", **block(site, "old")})
+    output = apply(site, "try.yml", {"name": "Other", **block(site, "new")}, code=1)
+    assert "its own marker" in output
+    assert "the same name" in output
+    apply(site, "try.yml", {"name": "Servers", **block(site, "new")})
+    assert blocks(site) == ["new"]
+
+
+def test_tasks_without_names_are_not_the_same(site):
+    apply(site, "films.yml", block(site, "films"))
+    assert NAME in apply(site, "sounds.yml", block(site, "sounds"), code=1)
+
+
+def test_the_same_name_counts_unless_both_tasks_run_in_one_apply(site):
+    day, night = ({"name": "Mode", "tags": [tag], **block(site, tag)} for tag in ("day", "night"))
+    site.playbook(day, COMMAND, night)
+    site.apply("--tags", "day")
+    site.apply("--tags", "night")
+    assert blocks(site) == ["night"]
+    assert NAME in site.apply(code=1)
+    assert blocks(site) == ["night"]

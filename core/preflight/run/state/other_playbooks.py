@@ -25,7 +25,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, PreflightError
-from preflight.interfaces.neighbours import AppliedItem
+from preflight.interfaces.neighbours import AppliedItem, have_same_name
 from preflight.plan.offline import OfflineRenderer
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
@@ -209,6 +209,7 @@ class OtherPlaybooks:
                         playbook=name,
                         name=task.name,
                         args=args,
+                        has_same_name=have_same_name(task, ours),
                         is_written_alike=task.params == ours.params,
                         is_latest=is_latest,
                     )

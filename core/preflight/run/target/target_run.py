@@ -456,6 +456,7 @@ class TargetRun:
                 **asdict(replace(self._context, run=run)),
                 host=self._plan.host,
                 tasks=self._plan.tasks,
+                skipped_by_tag=self._plan.skipped_by_tag,
                 target=target,
                 note=self._note,
                 change_tracker=self.report.change_tracker,

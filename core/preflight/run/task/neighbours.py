@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from preflight.errors import PreflightError
 from preflight.interfaces.effects import Effects, Planned
-from preflight.interfaces.neighbours import AppliedItem, Neighbour, Neighbours
+from preflight.interfaces.neighbours import AppliedItem, Neighbour, Neighbours, have_same_name
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
@@ -65,13 +65,17 @@ class TaskNeighbours(Neighbours):
     def _items(self, module: str) -> Iterator[tuple[Resource, _Position, Neighbour]]:
         context = self._context
         scopes = Scopes(context.scope, context.results.get)
+        own = next(spec for spec in context.tasks if spec.key == self._key)
         for number, spec in enumerate(context.tasks):
             with suppress(PreflightError):  # it needs a later result, or fails in its own turn
                 if spec.module == module and scopes.is_enabled(spec):
                     inputs = self._resolve(spec)
+                    is_left_out = spec.key in context.skipped_by_tag
+                    is_alternative = is_left_out and have_same_name(spec, own)
                     for index, args in inputs.items.runnable():
+                        item = Neighbour(spec, args, is_alternative)
                         for change in inputs.effects(args).changes:
-                            yield change.resource, (number, index), Neighbour(spec, args)
+                            yield change.resource, (number, index), item
 
     async def in_other_playbooks(self) -> Sequence[AppliedItem]:
         state, target = self._context.state, self._context.target.name
