@@ -1,5 +1,6 @@
-"""Find a blank value in a path at which a command deletes, or changes owners or modes recursively.
+"""Find a blank value in a path at which a command deletes many files, or changes owners or modes.
 
+Only a recursive command or a wildcard counts, as one named file is no great loss and may be meant.
 The params have the marks of :mod:`preflight.templating.blank_parts`. A path is followed through the
 script's own variables and its working directory, as far as these are written out.
 """
@@ -18,8 +19,9 @@ from preflight.scripting.shebang import read_shebang
 from preflight.templating.blank_parts import blank_names, blank_parts, without_marks
 
 _REMOVERS = ("rm", "shred", "remove-item", "del", "erase", "rd", "ri")
-# Other programs do harm only with an argument that matches their pattern.
-_HARMFUL_WITH = {
+# A program harms a whole tree only with an argument that matches its pattern.
+_RECURSIVE_WITH = {
+    **dict.fromkeys((*_REMOVERS, "rmdir"), r"-[dfiIvx]*[rR].*|--rec.*|(/\w)*/[sS](/\w)*"),
     **dict.fromkeys(("chown", "chgrp", "chmod"), r"-[a-zA-Z]*R[a-zA-Z]*|--recursive"),
     "find": r"-delete|(.*/)?(rm|chown|chgrp|chmod)",
     "rsync": r"--del(ete.*)?",
@@ -94,13 +96,13 @@ class _Walk:
             self._variables[args[0]] = next(filter(blank_parts, paths), "$")[:_MAX_VALUE_CHARS]
         elif program in ("cd", "pushd", "set-location"):
             self._folder = self._resolve(args[-1]) if args else ""
-        elif self._is_harmful(program, args):
+        elif _is_recursive(program, args):
             yield from self._blank_paths(call[0], _paths_of(call))
-
-    def _is_harmful(self, program: str, args: Sequence[str]) -> bool:
-        if pattern := _HARMFUL_WITH.get(program):
-            return any(re.fullmatch(pattern, arg) for arg in args)
-        return program in _REMOVERS or (program == "rmdir" and self._powershell)
+        elif program in _REMOVERS:
+            paths = [
+                path for path in _paths_of(call) if _has_wildcard(program, self._resolve(path))
+            ]
+            yield from self._blank_paths(call[0], paths)
 
     def note_tests(self, call: Sequence[str]) -> None:
         """Note the values that a command tests. ``[ -d /media/BLANK ]`` is no test of the value."""
@@ -146,6 +148,19 @@ class _Walk:
             for name in blank_parts(path):
                 if name not in self._tested:
                     yield BlankPath(name, program)
+
+
+def _is_recursive(program: str, args: Sequence[str]) -> bool:
+    pattern = _RECURSIVE_WITH.get(program)
+    return pattern is not None and any(re.fullmatch(pattern, arg) for arg in args)
+
+
+def _has_wildcard(program: str, path: str) -> bool:
+    """The ``del`` of cmd.exe reads a folder as a wildcard for all files in that folder."""
+    plain = without_marks(path)
+    return bool(re.search(r"[*?\[]", plain)) or (
+        program in ("del", "erase") and plain.endswith("\\")
+    )
 
 
 def _paths_of(call: Sequence[str]) -> list[str]:
