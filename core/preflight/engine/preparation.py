@@ -80,9 +80,9 @@ from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
 from preflight.validation.false_words import false_words
 from preflight.validation.host_variables import overridden_host_vars
-from preflight.validation.letter_case import miscased_vars
 from preflight.validation.lint import duplicate_addresses, lint_playbook
 from preflight.validation.misread_values import suspect_values
+from preflight.validation.misspelt_inventory import misspelt_inventory_vars
 from preflight.validation.misused_names import (
     hidden_vars,
     misspelt_vars,
@@ -285,7 +285,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += misused_versions(self.playbook, self.plans, self.reads)
         warnings += silent_mistakes(self.playbook, self.project, self.plans, self.reads)
         warnings += false_words(self.plans, self.reads)
-        warnings += miscased_vars(self.playbook, self.project, self.plans, self.reads)
+        warnings += misspelt_inventory_vars(self.playbook, self.project, self.plans, self.reads)
         warnings += overridden_host_vars(
             self.playbook, self.project, self.plans, self.reads, overrides
         )

@@ -1,7 +1,7 @@
 """Find values that YAML reads differently than their author meant.
 
-These are ``#ff0000``, which is a comment, and text in curly quotes. In a task, such a value is an
-error. In a variable, it becomes one only if it misleads a task: see ``engine/project_warnings.py``.
+Text in curly quotes may be meant, so it only gets a warning. ``#ff0000``, which is a comment, is an
+error in a task, and in a variable if it misleads a task: see ``engine/project_warnings.py``.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def ignored_at(source: Source, pointer: str) -> list[str]:
 
 
 def suspect_values(playbook: Playbook, project: Project) -> Iterator[NamedWarning]:
-    """Yield at least those warnings that may be errors. This is quick enough for every run."""
+    """Yield the warnings of the files that look suspect. This is quick enough for every run."""
     for source in yaml_sources(playbook, project, _SUSPECT.search):
         yield from misread_values(source, playbook, project)
 
@@ -67,11 +67,11 @@ def misread_values(source: Source, playbook: Playbook, project: Project) -> Iter
     for node, path in source.scalars():
         if node.tag == PLAIN and _CURLY_QUOTED.fullmatch(node.value):
             message = "curly quotes become part of the value: use straight quotes"
-            problem, value, is_certain = source.problem(message, path), node.value, True
+            problem, is_certain = source.problem(message, path), False
         elif not node.value and (problem := source.problem("", path)).message:
             rest_of_line = source.lines[problem.line - 1][problem.column - 1 :]
             # "#none yet" is a comment that lacks a space, but "#ff0000" is a value.
-            value, is_certain = None, bool(_ONE_WORD_COMMENT.fullmatch(rest_of_line))
+            is_certain = bool(_ONE_WORD_COMMENT.fullmatch(rest_of_line))
         else:
             continue
         if Warn.MISREAD_VALUE in ignored_at(source, problem.pointer):
@@ -80,7 +80,7 @@ def misread_values(source: Source, playbook: Playbook, project: Project) -> Iter
         if not is_certain:
             yield warning
         elif variable := _variable_at(source, path, playbook, project):
-            yield warning.concerning([variable[0]], map(str, variable[1]), value)
+            yield warning.concerning([variable[0]], map(str, variable[1]), None)
         else:
             is_in_task = len(path) > 2 and path[0] in _TASK_LISTS
             yield warning.with_advisory(not is_in_task or path[2:3] == ("name",))
@@ -141,8 +141,6 @@ def _is_misled(task: TaskSpec, subject: Subject, plan: TargetPlan, reads: TaskRe
     """An empty value misleads where it is printed, and a word such as ``nein`` as a condition."""
     if not _reads(task, subject, plan, reads):
         return False
-    if _CURLY_QUOTED.fullmatch(str(subject.value)):
-        return True
     from preflight.validation.value_uses import Use, ValueUses  # imports Jinja, which is slow
 
     templates = [text for text in reads.texts(task, plan) if text.file]

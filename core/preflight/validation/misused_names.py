@@ -21,6 +21,7 @@ from preflight.builtin_actions import rules_of
 from preflight.errors import PreflightError, Problem
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.parsing.suggest import did_you_mean, nearest, typo_of
+from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plan.task_reads import TaskReads
 from preflight.project.actions.remote import is_remote
@@ -317,8 +318,11 @@ def _hides(action: Action, name: str, plan: TargetPlan) -> bool:
     value, default = plan.vars[name], action.inputs.defaults[name]
     with suppress(ValueError):  # -e gives text, which a typed input would convert
         value, default = action.inputs.coerce(name, value), action.inputs.coerce(name, default)
-    running = plan.tasks_of_run
-    return value != default and any(task.key.startswith(f"{action.key}/") for task in running)
+    if value == default:
+        return False
+    renderer = OfflineRenderer(plan.vars, plan.names())
+    inside = (task for task in plan.tasks_of_run if task.key.startswith(f"{action.key}/"))
+    return not all(map(renderer.is_disabled, inside))
 
 
 def _is_unused(name: str, playbook: Playbook, reads: TaskReads) -> bool:

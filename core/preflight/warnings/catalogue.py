@@ -75,12 +75,14 @@ class Warn(WarningName):
 
     - In `colour: #ff0000`, the `#` starts a YAML comment, so the value is empty, and the task
       prints it.
-    - Curly quotes around a value become part of the value.
     - In a spreadsheet's column of yes and no, `nein` (German for "no") stays a string, which
       `when: sound` treats as true.
     - In `is version(1.10, '>=')`, the number loses its zero, so the test compares with 1.1.
 
     **Fix:** Put the value in straight quotes. In a spreadsheet, write `true` and `false`.
+
+    Curly quotes around a value become part of the value, and only cause a warning. To keep them
+    without a warning, add straight quotes around them.
 
     In a role's `defaults/` or `vars/`, [a backslash inside `{{ }}` is an ordinary
     character](actions.md#what-a-roles-mainyml-can-contain), so `'C:\\temp'` and `join('\n')` cause
@@ -98,12 +100,6 @@ class Warn(WarningName):
     If the file's name does not end in `.j2` and the file reads none of your variables, you get only
     a warning. preflight also warns about `{target.name}`, which needs two pairs of braces, and
     about a template in the `settings`, which are never rendered.
-    """
-
-    TOTALS_ROW = Declared("totals_row", Default.WARN, Topic.PROJECT)
-    """A spreadsheet of hosts has a row that looks like a sum, such as `Total,12`.
-
-    **Fix:** Remove the row, or give it an address if it is a machine.
     """
 
     VARS_FILE_IGNORED = Declared("vars_file_ignored", Default.ERROR, Topic.PROJECT)
@@ -163,7 +159,8 @@ class Warn(WarningName):
 
     - An input's default hides any other variable of the same name.
     - A loop's `item` or `index` hides your variable of that name.
-    - The inventory has `Volume`, but the tasks read only `volume`.
+    - A spreadsheet's column or another variable of the inventory is not used, and its name is a
+      [typo](#unused_override) of one that is, such as `Volume` or `volmue` for `volume`.
     - A playbook's `vars` hide a host's own value. Move such defaults to `preflight.yml`.
     """
 
@@ -420,7 +417,7 @@ class Warn(WarningName):
     NEWER_COMMIT = Declared("newer_commit", Default.GUARD, Topic.RUNS)
     """The machine has a Git commit that is missing from your checkout, or a colleague's
     uncommitted edits, and an apply could undo that work. In a project without Git, a bundle is
-    refused if the machine has a bundle with newer files.
+    refused if the machine has a bundle that was staged later.
 
     **Fix:** Pull or merge that work, which your colleague may have to push first. To [roll back on
     purpose](../guides/go-back.md#apply-an-older-commit), add `--ignore-warning newer_commit`. See
@@ -606,8 +603,8 @@ class Warn(WarningName):
     """
 
     BLANK_PATH = Declared("blank_path", Default.GUARD, Topic.FILES)
-    """A command would delete files, or change owners or modes recursively, at a path such as
-    `/media/{{ room }}/*` in which [a variable is
+    """A command would delete files recursively or with a wildcard, or change owners or modes
+    recursively, at a path such as `/media/{{ room }}/*` in which [a variable is
     blank](templates.md#blank-variables-in-the-path-of-a-task-that-deletes).
 
     **Fix:** Give the variable a value, or skip the task with `when: room`.
@@ -839,7 +836,8 @@ class Warn(WarningName):
     marker. The other task may be in another playbook that this checkout has applied to the machine.
 
     **Fix:** Give the second task its own `marker`, such as `"# {mark} media servers"`. If one block
-    is meant to replace the other, write the same `marker` in both tasks.
+    is meant to replace the other, give both tasks the same `name` or the same `marker`. That does
+    not help if both tasks run in one apply.
     """
 
     SSHD_CONFIG_REJECTED = Declared("sshd_config_rejected", Default.GUARD, Topic.FILES)
@@ -1473,6 +1471,7 @@ RETIRED = frozenset(
         "script_error_ignored",
         "shebang_ignored",
         "source_in_current_folder",
+        "totals_row",
         "unused_login_column",
     }
 )

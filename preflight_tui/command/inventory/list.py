@@ -17,6 +17,7 @@ def add_arguments(parser: ArgumentParser) -> None:
 
 
 def run(args: Namespace) -> int:
+    hosts = select(project_with_inventory(), [])
     rows: list[dict[str, object]] = [
         {
             "name": host.name,
@@ -25,8 +26,11 @@ def run(args: Namespace) -> int:
             "port": host.port or None,  # as configured; `show` has the effective port
             "groups": host.groups,
         }
-        for host in select(project_with_inventory(), [])
+        for host in hosts
     ]
+    if args.output == "json" or any(host.out_of_service for host in hosts):
+        for row, host in zip(rows, hosts, strict=True):
+            row["out_of_service"] = host.out_of_service or None
     print_records(rows, args)
     return 0
 

@@ -36,6 +36,14 @@ def test_list_does_not_guess_a_port_set_in_ssh_config(project: Path) -> None:
     assert [entry["groups"] for entry in listed] == [["web", "db"], ["db", "web"]]
 
 
+def test_list_shows_why_a_machine_is_out_of_service(project: Path) -> None:
+    hosts = "[{name: a}, {name: b, vars: {out_of_service: new disk}}]"
+    (project / "preflight.yml").write_text(f"inventory: {{hosts: {hosts}}}", encoding="utf-8")
+    assert "new disk" in preflight(project, "inventory", "list").out
+    listed = json.loads(preflight(project, "inventory", "list", "--output", "json").out)
+    assert [entry["out_of_service"] for entry in listed] == [None, "new disk"]
+
+
 def test_empty_inventory_is_an_error(project: Path) -> None:
     (project / "preflight.yml").write_text("inventory:\n", encoding="utf-8")
     result = preflight(project, "inventory", "list")
@@ -98,7 +106,7 @@ def test_german_spreadsheet_with_a_totals_row(tmp_path):
     for command in ("inventory list", "validate site.yml", "apply site.yml"):
         result = preflight(tmp_path, *command.split())
         assert result.code == 0
-        assert "m.csv:4: 'Summe' looks like a totals row" in result.out + result.err
+        assert "Summe" not in result.out + result.err
     assert [path.name for path in tmp_path.glob("*.out")] == ["b.out"]
 
 

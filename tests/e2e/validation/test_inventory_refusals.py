@@ -48,7 +48,6 @@ _REFUSED = {
         "hosts": "pc1 ansible_connection=local ansible_become=true\n",
     },
     "misread_value: comment": {"group_vars/lobby.yml": "colour: #ff0000\n"},
-    "misread_value: curly quotes": {"preflight.yml": _inventory(", vars: {colour: “red”}")},
     "misread_value: through a variable": {
         "host_vars/pc1.yml": "theme:\n  text: #ff0000 # red\ncolour: '{{ theme.text }}'\n"
     },
@@ -99,6 +98,7 @@ _RUNS = {
         "host_vars/pc1.yml": "colour: red\n",
     },
     "value of another host": {"host_vars/pc2.yml": "open: #1\n", "host_vars/pc1.yml": "open:\n"},
+    "curly quotes in a variable": {"preflight.yml": _inventory(", vars: {colour: “red”}")},
     "curly quotes in a task's name": {"site.yml": _SITE.replace("name: page", "name: “Page”")},
     "nein among other words": {
         "preflight.yml": _CSV,

@@ -108,3 +108,38 @@ def test_an_unused_variable_in_another_letter_case_is_named(tmp_path):
     code, text = run(tmp_path, "check")
     assert code == 0
     assert sorted(re.findall(r"'(\w+)' is not used", text)) == ["Page", "Volume"]
+
+
+def test_a_misspelt_column_is_named(tmp_path):
+    files = {
+        "preflight.yml": "inventory: {hosts_file: hosts.csv}",
+        "hosts.csv": "name,transport,roatte,room,Out of servcie\nhere,local,90,hall,disk",
+        "site.yml": "tasks: [{debug: {msg: '{{ rotate | default(0) }} {{ zoom | default(1) }}'}}]",
+    }
+    write(tmp_path, files)
+    code, text = run(tmp_path, "check")
+    assert code == 0
+    assert sorted(re.findall(r"'([\w ]+)' is not used", text)) == ["Out of servcie", "roatte"]
+
+
+@pytest.mark.parametrize(("rotate", "hidden"), [("", []), ("90", ["rotate"])])
+def test_a_default_hides_nothing_on_a_machine_that_skips_the_task(tmp_path, rotate, hidden):
+    files = {
+        "preflight.yml": "inventory: {hosts_file: hosts.csv, groups: {players: {}}}",
+        "hosts.csv": "name,address,port,groups,url,rotate\n"
+        f"cafe,127.0.0.1,1,,https://example.org,90\ncinema,127.0.0.1,2,players,,{rotate}",
+        "films/a.mp4": "",
+        "site.yml": """
+become: true
+tasks:
+  - when: "'players' not in target.groups"
+    uses: preflight/linux-kiosk
+    with: {url: "{{ url }}", rotate: "{{ rotate | default(0) }}"}
+  - name: Videos
+    when: "'players' in target.groups"
+    uses: preflight/linux-kiosk
+    with: {media_folder: films}""",
+    }
+    write(tmp_path, files)
+    code, text = run(tmp_path, "validate")
+    assert (code, re.findall(r"hides the variable '(\w+)'", text)) == (0, hidden), text

@@ -33,7 +33,7 @@ def _written(folder: Path) -> list[str]:
     ("name", "bad_task", "more_files"),
     [
         ("lost_backslashes", f"  - {{name: bad, file: {_BAD_PARAMS}}}\n", {}),
-        ("misread_value", "  - file:\n      dest: bad.txt\n      content: “Hello”\n", {}),
+        ("misread_value", "  - file:\n      dest: bad.txt\n      content: #ff0000\n", {}),
         (
             "lost_backslashes",
             "  - uses: own\n",

@@ -10,7 +10,7 @@ from functools import partial
 from preflight.errors import ConfigError, Problem
 from preflight.parsing.ansible_vault import encrypted_message, is_encrypted
 from preflight.parsing.nested import texts_in
-from preflight.project.inventory.hosts import MAC_NAME, OUT_OF_SERVICE
+from preflight.project.inventory.hosts import MAC_NAME
 from preflight.project.inventory.variable_files import Layer, Locate
 from preflight.project.untemplated import as_reference
 from preflight.system.patterns import lazy_pattern
@@ -104,19 +104,6 @@ class AnsibleLogin:
             self.fields["mac"] = str(self._vars[mac] or "")
         if platform := _PLATFORM.fullmatch(str(self._vars.get("platform"))):
             self.fields["platform"] = {"os": platform[1], "arch": platform[2]}
-        if mark := self._vars.get(OUT_OF_SERVICE):
-            self._read_service_mark(mark)
-
-    def _read_service_mark(self, mark: object) -> None:
-        """A template that stayed text would count as a reason, even if it stands for false."""
-        locate = self.locations[OUT_OF_SERVICE] = self._variable_locator(OUT_OF_SERVICE)
-        try:
-            is_text = isinstance(mark, str)
-            self.fields[OUT_OF_SERVICE] = (
-                self._fill(mark, iter(range(_MAX_LOOKUPS))) if is_text else mark
-            )
-        except LookupError as exc:
-            raise ConfigError([locate(f"{OUT_OF_SERVICE}: {exc}; write its value")]) from None
 
     def _read_settings(self, settings: Mapping[str, Sequence[str]]) -> None:
         for field, names in settings.items():
@@ -162,7 +149,7 @@ class AnsibleLogin:
         if isinstance(value, list):
             value = ",".join(texts_in(self._vars[_PREFIX + name]))
         try:
-            return "" if value is None else self._fill(value, iter(range(_MAX_LOOKUPS)))
+            return "" if value is None else filled(value, self._name, self._vars)
         except LookupError as exc:
             fix = "write its value" if is_needed else "write its value, or secret:NAME for a secret"
             problem = self._locator(name)(f"{_PREFIX}{name} is not carried over: {exc}; {fix}")
@@ -175,31 +162,30 @@ class AnsibleLogin:
                 self.warnings.append(lost_setting(_PREFIX + name, problem.message).at(problem))
             return ""
 
-    def _fill(self, value: object, budget: Iterator[int]) -> str:
-        """Replace each ``{{ name }}`` with that variable. Raises ``LookupError``."""
-        if is_encrypted(value):
-            raise LookupError("it is encrypted with Ansible Vault")
-        text = as_reference(str(value))
-        if re.search(r"\{[{%]", _LOOKUP.sub("", text)) or next(budget, None) is None:
-            raise LookupError("a template here can only name another variable of the inventory")
-        own = {
-            "inventory_hostname": self._name,
-            "inventory_hostname_short": self._name.split(".")[0],
-        }
-
-        def variable(match: re.Match[str]) -> str:
-            if (found := self._vars.get(match[1], own.get(match[1]))) is None:
-                raise LookupError(f"{match[1]} is not defined in the inventory")
-            return self._fill(found, budget)
-
-        return _LOOKUP.sub(variable, text)
-
     def _locator(self, name: str) -> Locate:
-        return self._variable_locator(_PREFIX + name)
-
-    def _variable_locator(self, key: str) -> Locate:
+        key = _PREFIX + name
         layer = next((layer for layer in reversed(self._layers) if key in layer.values), None)
         return layer.locations.get(key, self._fallback) if layer else self._fallback
+
+
+def filled(
+    value: object, host: str, variables: Mapping[str, object], budget: Iterator[int] | None = None
+) -> str:
+    """Replace each ``{{ name }}`` with that variable of a host. Raises ``LookupError``."""
+    budget = budget or iter(range(_MAX_LOOKUPS))
+    if is_encrypted(value):
+        raise LookupError("it is encrypted with Ansible Vault")
+    text = as_reference(str(value))
+    if re.search(r"\{[{%]", _LOOKUP.sub("", text)) or next(budget, None) is None:
+        raise LookupError("a template here can only name another variable of the inventory")
+    own = {"inventory_hostname": host, "inventory_hostname_short": host.split(".")[0]}
+
+    def variable(match: re.Match[str]) -> str:
+        if (found := variables.get(match[1], own.get(match[1]))) is None:
+            raise LookupError(f"{match[1]} is not defined in the inventory")
+        return filled(found, host, variables, budget)
+
+    return _LOOKUP.sub(variable, text)
 
 
 def _ssh_options(arguments: str) -> Iterator[tuple[str, str]]:

@@ -30,6 +30,7 @@ from preflight.project.inventory.ansible_connection import (
     PASSWORDS,
     AnsibleLogin,
     UnreachableError,
+    filled,
     lost_variables,
 )
 from preflight.project.inventory.ansible_yaml import AnsibleBuilder, VaultBuilder
@@ -37,9 +38,11 @@ from preflight.project.inventory.group_order import AnsibleOrder
 from preflight.project.inventory.hosts import (
     HOST_PREFIX,
     LOCALHOST,
+    OUT_OF_SERVICE,
     Host,
     HostEntry,
     make_hosts,
+    reason_for_absence,
 )
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.variable_files import FOLDERS, Layer, Locate, VariableFiles
@@ -144,6 +147,7 @@ class _Assembly:
             if host.name not in variables.ansible_hosts:
                 groups = tree.expand(host.groups)
                 hosts[index] = host if groups is host.groups else replace(host, groups=groups)
+        hosts = [_with_service_mark(*pair, variables) for pair in zip(hosts, entries, strict=True)]
 
         self._warnings += _ambiguous_names(entries, hosts, self._groups)
         for entry in entries:
@@ -308,6 +312,33 @@ class _Assembly:
         for cause, names in left_out.values():
             cause.message += f"; left out: {first_few(names, _MAX_LISTED)}"
             self._warnings.append(Warn.TARGET_LEFT_OUT.about(cause))
+
+
+def _with_service_mark(host: Host, entry: _Entry, variables: InventoryVariables) -> Host:
+    """Take ``out_of_service`` from a host's variables, unless its field already gives a reason."""
+    layers = variables.layers_of(host)
+    marked = [layer for layer in layers if OUT_OF_SERVICE in layer.values]
+    if host.out_of_service or not marked:
+        return host
+    is_own = any(OUT_OF_SERVICE in layer.values for layer in variables.own_layers(host))
+    if entry.host.out_of_service is not None and not is_own:
+        return host  # the field keeps the host in service, whatever its groups say
+
+    def error(message: str) -> ConfigError:
+        locate = marked[-1].locations.get(OUT_OF_SERVICE)
+        text = f"{OUT_OF_SERVICE}: {message}"
+        return ConfigError([locate(text) if locate else entry.problem(Violation((), text))])
+
+    mark = marked[-1].values[OUT_OF_SERVICE]
+    if mark and isinstance(mark, list | dict):
+        raise error("must be a reason, true or false: set it for each machine or group")
+    # A template that stayed text would count as a reason, even if it stands for false.
+    values = {name: value for layer in layers for name, value in layer.values.items()}
+    try:
+        text = filled(mark or "", host.name, values)
+    except LookupError as exc:
+        raise error(f"{exc}; write its value") from None
+    return replace(host, out_of_service=reason_for_absence(text))
 
 
 def _ansible_problem(locations: dict[str, Locate], fallback: Locate, item: Violation) -> Problem:

@@ -5,7 +5,7 @@ people keep it in a spreadsheet program:
 
 - The header is the first row with a cell "name". The rows above it are titles, and are skipped.
 - A column named like a field of a host sets that field. Every other column is a variable.
-- A totals row is skipped with a warning, unless it could be a machine.
+- A totals row is skipped, unless it could be a machine.
 - A column in which every cell reads as a boolean, such as "yes" or "no", becomes booleans.
 """
 
@@ -71,7 +71,7 @@ class HostTable:
         self.warnings: list[NamedWarning] = []
         if path.suffix.lower() in _WORKBOOKS:
             raise self._error("is a workbook: save it as CSV, in UTF-8", 0)
-        self._rows = list(self._without_totals(list(self._read_rows(read_text(path)))))
+        self._rows = _without_totals(list(self._read_rows(read_text(path))))
         self._check_columns()
         problems: list[Problem] = []
         for index, row in enumerate(self._rows):
@@ -131,23 +131,6 @@ class HostTable:
         if not header:
             raise self._error("has no column 'name': the first row must name the columns", 1)
 
-    def _without_totals(self, rows: Sequence[_Row]) -> Iterator[_Row]:
-        """Warn about totals rows, and drop them unless they could be hosts reached by name."""
-        hosts = [row for row in rows if not _totals_label(row)]
-        reached_by_name = not hosts or not all(map(_has_connection, hosts))
-        for row in rows:
-            if label := _totals_label(row):
-                keep = reached_by_name and label == row.cells.get("name")
-                effect = "but is treated as a target" if keep else "and is skipped"
-                hint = "remove the row, or give it an address if it is a machine"
-                self._warn(
-                    Warn.TOTALS_ROW.saying(f"{label!r} looks like a totals row {effect}: {hint}"),
-                    row.line,
-                )
-                if not keep:
-                    continue
-            yield row
-
     def _check_columns(self) -> None:
         """Translate columns that hold only booleans, and warn about misleading text in others."""
         columns: dict[str, list[_Row]] = {}  # the rows that have a value in each column
@@ -204,13 +187,21 @@ def _delimiter(text: str) -> str:
 
 def _column_name(cell: str) -> str:
     """Normalize the heading of a host field; other headings are variable names, kept as typed."""
-    name = cell.lower().replace(" ", "_")
+    name = re.sub(r"[\s_-]+", "_", cell.lower())
     return name if name in _FIELDS else cell
 
 
 def _has_connection(row: _Row) -> bool:
     """Return whether the row has an address or a transport, rather than a count in those cells."""
     return not all(_NUMBER.fullmatch(row.cells.get(key, "")) for key in ("address", "transport"))
+
+
+def _without_totals(rows: Sequence[_Row]) -> list[_Row]:
+    """Drop the totals rows, unless they could be hosts that are reached by their names."""
+    hosts = [row for row in rows if not _totals_label(row)]
+    if hosts and all(map(_has_connection, hosts)):
+        return hosts
+    return [row for row in rows if _totals_label(row) in ("", row.cells.get("name"))]
 
 
 def _totals_label(row: _Row) -> str:

@@ -35,6 +35,7 @@ MAC_NAME = lazy_pattern(r"mac([ _-]?address)?", re.IGNORECASE)
 """The names of a column or variable that holds a host's MAC address."""
 OUT_OF_SERVICE = "out_of_service"
 """The field, column or variable with the reason why runs leave a host out."""
+_NO_REASON = ("n", "-", "n/a", "none")
 
 _Port = Annotated[int, Meta(ge=1, le=65535, description="a port from 1 to 65535")]
 
@@ -303,15 +304,15 @@ def _direct_host(entry: HostEntry, project_known_hosts: str) -> Host:
         address=entry.address or default_address, port=entry.port or 0, timeout=seconds, jump=None
     )
     fields.update(_credentials(entry))
-    fields[OUT_OF_SERVICE] = _reason_for_absence(entry)
+    fields[OUT_OF_SERVICE] = reason_for_absence(entry.out_of_service)
     del fields["placeholder"]
     return Host(**fields, project_known_hosts=project_known_hosts)
 
 
-def _reason_for_absence(entry: HostEntry) -> str:
+def reason_for_absence(mark: object) -> str:
     """Return why a host is out of service, on one line, or "" if it is in service."""
-    text = " ".join(str(entry.out_of_service or "").split())
-    answer = parse_answer(text)
+    text = " ".join(str(mark or "").split())
+    answer = False if text.lower() in _NO_REASON else parse_answer(text)
     if answer is None:
         return text
     return "no reason given" if answer else ""

@@ -1,7 +1,10 @@
 vars:
   proxy: #optional
   colour: #ff0000
+  title: “Starry Night”
 tasks:
+  - name: Write the label
+    file: {dest: "/etc/label-{{ target.name }}", content: "{{ title }}"}
   - name: Write the settings
     file:
       dest: /etc/player-{{ target.name }}.conf

@@ -133,18 +133,13 @@ def test_false_looking_word_in_text_column_is_kept_with_a_warning(tmp_path, word
 
 
 @pytest.mark.parametrize("row", [",Total,,1", ",Summe:,1,1", "Ergebnis,,,1", "Grand Total,1,,1"])
-def test_totals_row_is_skipped_with_a_warning(tmp_path, row):
+def test_totals_row_is_skipped(tmp_path, row):
     _, host = read(tmp_path, f"nr,name,address,wipe\n1,total,127.0.0.1,FALSCH\n{row}\n")
     assert (host.name, host.vars["wipe"]) == ("total", False)
-    (warning,) = warnings(tmp_path)
-    assert warning.startswith("3: ")
-    assert "totals row and is skipped" in warning
 
 
-def test_possible_host_with_a_totals_name_is_kept_with_a_warning(tmp_path):
+def test_possible_host_with_a_totals_name_is_kept(tmp_path):
     assert read(tmp_path, "name\nlobby\nsum\n")[2].name == "sum"
-    (warning,) = warnings(tmp_path)
-    assert "but is treated as a target" in warning
 
 
 def test_repeated_header_is_skipped(tmp_path):

@@ -88,7 +88,7 @@ def test_error_of_no_target_is_in_the_report_the_quiet_output_markdown_and_junit
 
 
 def test_warnings_about_a_playbook_come_in_line_order():
-    found = [Warn.TOTALS_ROW.about(Problem("odd", file="p.yml", line=n)) for n in (9, 2)]
+    found = [Warn.FROM_SCRIPT.about(Problem("odd", file="p.yml", line=n)) for n in (9, 2)]
     assert [each.line for each in WarningPolicy().sift(found)] == [2, 9]
 
 
