@@ -62,14 +62,14 @@ class Machine:
 
 
 def random_task(rng, folder):
-    """Return a task, and the lines that it asks ``file_line`` for."""
+    """Return a task, and the lines that it asks for."""
     way = rng.choice(["line", "line", "loop", "block", "file"])
     path = f"{folder}/{rng.choice(NAMES[1:] if way == 'file' else NAMES)}"
     choices = [rng.choice(UNJUDGED if rng.random() < 0.15 else SETTINGS) for _ in range(3)]
     lines = list({line.split()[0]: line for line in choices}.values())
     text = "".join(f"{line}\n" for line in lines)
     if way == "file":
-        return {"file": {"dest": path, "content": text}}, []
+        return {"file": {"dest": path, "content": text}}, lines
     if way == "block":
         return {"file_line": {"path": path, "block": text}}, lines
     if way == "loop":
@@ -92,7 +92,7 @@ def edit_at_random(machine, site, seed, rounds):
             assert (code, used) == (1, before), (task, output)
             endings.add("rejected")
         elif "[setting_without_effect]" in output:
-            assert code == 1, (task, output)
+            assert code == (0 if "file" in task else 1), (task, output)  # a whole file only warns
             assert ignored, (task, output)
             endings.add("ignored")
         else:
