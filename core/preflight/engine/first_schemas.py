@@ -7,7 +7,8 @@ each such plugin once, without a target. An apply is also refused if that start 
 
 This must not refuse a run that could have succeeded. Therefore:
 
-- only tasks that are certain to run count;
+- only tasks that are certain to run count, and for a failed start also the handlers that a change
+  would trigger;
 - the params of a plugin that an earlier task may rebuild are not validated, since its schemas may
   change;
 - a start that timed out refuses nothing, and a task can waive a failed start, since an earlier task
@@ -20,7 +21,10 @@ import asyncio
 import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
+
+from msgspec.structs import replace
 
 from preflight.engine.preparation import Prepared
 from preflight.engine.warning_scope import refusal_of_run
@@ -108,7 +112,18 @@ def _task_after_a_change(prepared: Prepared, plugin: str) -> TaskSpec | None:
         return is_certain_to_run(first, OfflineRenderer(plan.vars))
 
     at_risk = [plan for plan in prepared.plans if not begins_with_plugin(plan)]
-    return next(iter(certain_tasks(at_risk, [plugin])), None)
+    handlers = (task for plan in at_risk for task in _handlers_that_may_run(plan, plugin))
+    return next(chain(certain_tasks(at_risk, [plugin]), handlers), None)
+
+
+def _handlers_that_may_run(plan: TargetPlan, plugin: str) -> Iterator[TaskSpec]:
+    """Yield the plugin's handlers that a task of this run can trigger, and that then must run."""
+    renderer, tasks = OfflineRenderer(plan.vars), plan.tasks_of_run
+    for handler in (task for task in tasks if task.module == plugin and task.on_change):
+        causes = (task for task in tasks if task.key in handler.on_change)
+        can_be_triggered = not all(map(renderer.is_disabled, causes))
+        if can_be_triggered and is_certain_to_run(replace(handler, on_change=[]), renderer):
+            yield handler
 
 
 def certain_tasks(plans: Sequence[TargetPlan], plugins: Collection[str]) -> list[TaskSpec]:

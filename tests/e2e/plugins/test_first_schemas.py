@@ -98,6 +98,24 @@ def test_failed_start_refuses_the_apply(folder, earlier):
     assert not (folder / "changed").exists()
 
 
+@pytest.mark.parametrize(
+    ("cause", "handler", "code"),
+    [
+        ({}, {}, 2),
+        ({"when": False}, {}, 0),
+        ({}, {"when": False}, 0),
+        ({}, {"ignore_errors": True}, 0),
+    ],
+)
+def test_failed_start_of_a_handler_refuses_the_apply_if_it_would_fail(folder, cause, handler, code):
+    edit = {"id": "edit", "file": {"dest": str(folder / "edited"), "content": "yes"}}
+    reaction = GOOD | {"on_change": ["edit"]}
+    project(folder, edit | cause, reaction | handler, declarations="raise SystemExit(3)")
+    outcome = preflight(folder, "apply", "site.yml")
+    assert (outcome.code, (folder / "changed").exists()) == (code, code == 0), outcome
+    assert ("[plugin_cannot_start]" in outcome.err) == (code == 2)
+
+
 def test_cached_plugin_that_failed_its_last_start_is_tried_again(folder):
     project(folder, GOOD, declarations=f"open('{folder}/library')")
     (folder / "library").touch()
