@@ -67,10 +67,10 @@ class SchemaMarks:
                     yield from (text for _, text in _scalars(path, unknown))
 
     def passwords(self, values: Mapping[str, object]) -> Iterator[tuple[KeyPath, str]]:
-        """Yield the strings and numbers with the format ``password``, and where they are."""
+        """Yield the strings and numbers that the schema declares secret, and where they are."""
         if self._has_secrets and not self._only_masks:
             for path, value, nodes in self._walk((), dict(values), [self._root]):
-                if any(node.get("format") == "password" for node, _ in nodes):
+                if any(_is_secret(node) for node, _ in nodes):
                     yield from _scalars(path, value)
 
     def deprecation(self, subject: str, values: Mapping[str, object]) -> NamedWarning | None:

@@ -1,6 +1,7 @@
 """A plugin has the safeguards of a built-in module: masking, a second check, and interruptions."""
 
 import json
+import re
 import signal
 from collections import Counter
 
@@ -239,16 +240,18 @@ def test_masking_triggers_no_other_guard_and_leaves_a_review_valid(folder, tmp_p
     assert applied.code == 0, applied.out
     assert (tmp_path / "page").read_text() == PIN
     assert "readable_secret" not in applied.out
-    assert preflight(folder, "validate", "--strict", "site.yml").code == 0
+    validated = preflight(folder, "validate", "site.yml")
+    assert re.findall(r"\[(\w+)\]", validated.out + validated.err) == ["plaintext_password"]
 
 
-def test_a_plain_password_is_reported_and_not_staged(folder):
-    write(folder, task({"entry": "{{ door }}"}), declarations=SCHEMA, vars={"door": PIN})
+@pytest.mark.parametrize("param", ["entry", "pin"])
+def test_a_plain_password_is_reported_and_not_staged(folder, param):
+    write(folder, task({param: "{{ door }}"}), declarations=SCHEMA, vars={"door": PIN})
     staged = preflight(folder, "stage", "site.yml")
     assert (staged.code, "plaintext_password" in staged.err) == (2, True), staged.err
     preflight(folder, "plugin", "list")
     validated = preflight(folder, "validate", "site.yml")
-    assert "entry is a plain-text password" in validated.out + validated.err
+    assert f"{param} is a plain-text password" in validated.out + validated.err
 
 
 def test_a_deprecated_param_warns_once_for_each_task(folder):

@@ -44,7 +44,7 @@ def test_the_sdk_declares_both_kinds_of_secret():
 
     marks, values = SchemaMarks(schema_of(Params)), {"code": "1234", "entry": "5678"}
     assert list(marks.secrets(values)) == ["1234", "5678"]
-    assert list(marks.passwords(values)) == [(("entry",), "5678")]
+    assert list(marks.passwords(values)) == [(("code",), "1234"), (("entry",), "5678")]
 
 
 @pytest.mark.parametrize(("pin", "found"), [(SECRET, ["1234"]), ({}, [])])
