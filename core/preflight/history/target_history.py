@@ -136,6 +136,13 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     is_closed: bool = False
     follows_change: bool = False
 
+    @property
+    def is_app_stopped(self) -> bool:
+        """Whether the check has failed because an app is stopped, or has no launcher running."""
+        from preflight.events.from_text.failures import is_app_stopped  # rarely needed
+
+        return is_app_stopped(self.reason)
+
     def withdrawn(self, reason: str) -> Health:
         """Return the verdict as unknown, because what was found no longer counts."""
         return replace(

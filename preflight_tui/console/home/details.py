@@ -22,7 +22,6 @@ _LABELS = {
     "home.health": "health",
     "home.actions": "menu",
 }
-_STOPPED = "'preflight-app start "  # the launcher's advice for a stopped app
 
 
 def with_remedies(
@@ -32,7 +31,7 @@ def with_remedies(
     has_no_app = status.has_current_apps and status.apps is not None and not status.apps.apps
     if has_no_app or condition_of(status) not in (Condition.UNHEALTHY, Condition.APP_DOWN):
         return lines
-    is_stopped = any(_STOPPED in health.reason for health in status.verdicts)
+    is_stopped = any(health.is_app_stopped for health in status.verdicts)
     is_stopped |= (app := status.app_that_is_down) is not None and app.state == "stopped"
     keys: Parts = []
     for name in ("home.log", "home.start_app" if is_stopped else "home.restart_app"):

@@ -1,6 +1,6 @@
 """The adapter that fills the fields of a result from its sentences.
 
-Releases up to 0.8 had some facts only in their messages, and a plugin describes its changes in
+Releases up to 0.8 had some facts only in their messages, and plugins and apps' launchers report in
 text. This package is the only code that reads such text. Its patterns describe what those releases
 wrote, so they stay as they are when today's wording changes.
 """

@@ -29,6 +29,7 @@ _UNCAUGHT = re.compile(r"(panic|fatal error|[\w.]*(Error|Exception)( \[\w+\])?):
 _STORED_SIGNAL = re.compile(r"crashed during a run \((SIG\w+)\)")
 _UNREACHABLE = "unreachable: "
 _LAUNCHER_EXIT = " (preflight-app ended with exit code 1)"  # up to release 0.7
+_START_ADVICE = "'preflight-app start "  # of every launcher that is installed on a machine
 _NO_VERDICT_YET = "no health check has finished yet"
 
 
@@ -53,6 +54,11 @@ def health_fields(verdict: str | None, reason: str, failed_check: str) -> dict[s
 def is_awaited(reason: str) -> bool:
     """Return whether a stored verdict only stands in for the first one."""
     return reason == _NO_VERDICT_YET
+
+
+def is_app_stopped(reason: str) -> bool:
+    """Return whether a verdict quotes a launcher whose app needs a start, and no restart."""
+    return _START_ADVICE in reason
 
 
 def error_parts(reason: str, error: str) -> ErrorParts | None:

@@ -12,7 +12,7 @@ from preflight.errors import ErrorParts
 from preflight.events import HealthChecked, ItemFinished, TaskFinished, decode, encode
 from preflight.events.bus import Bus
 from preflight.events.from_text.failures import error_parts
-from preflight.history.target_history import summarize_runs, summary_path
+from preflight.history.target_history import Health, summarize_runs, summary_path
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.failures import crash_error, start_error
 from preflight.plugins.rpc.messages import RpcError
@@ -130,3 +130,15 @@ async def test_a_health_check_has_the_exit_code_of_its_command(tmp_path):
     events = await events_of(tmp_path, {"name": "T", **sh("true")}, health=checks)
     ((one, many),) = [event.checks for event in events if isinstance(event, HealthChecked)]
     assert [each.exit_code for each in (one, many, *many.items)] == [3, 5, None, 5]
+
+
+@pytest.mark.parametrize(
+    ("reason", "is_stopped"),
+    [
+        ("Player: show is stopped: start it with 'preflight-app start show'", True),
+        ("Player: show is not running: run 'preflight-app start show'", True),
+        ("Player: show was started by an earlier release: run 'preflight-app restart show'", False),
+    ],
+)
+def test_a_stored_verdict_tells_whether_the_app_is_stopped(reason, is_stopped):
+    assert Health("unhealthy", reason, "", "run", "site").is_app_stopped == is_stopped
