@@ -262,7 +262,7 @@ def _import_command(command: Command) -> _CommandModule:
 
 def _misplaced_argument_error(word: str, argv: list[str], command: str, args: Namespace) -> str:
     """Explain a word that no argument of the command takes, or return an empty string."""
-    if command == "exec" and "--" not in argv:
+    if command == "exec" and args.command and "--" not in argv:
         program_and_arguments = argv[argv.index(args.command[0]) :]
         if word in program_and_arguments:
             return COMMAND_WITHOUT_DASHES

@@ -134,12 +134,13 @@ def test_script_is_passed_verbatim(
     path.write_text(playbook(SPECIAL_CHARACTERS, rows), encoding="utf-8")
     read, problems = read_playbook(path, builtins=BUILTINS, find_action=lambda *_: None)
     assert not problems
-    assert read.name == "! echo '…"  # masking would miss a secret with escaped braces
+    assert read.name == "! echo '… (script)"  # masking would miss a secret with escaped braces
     assert {task.module: task.when for task in read.tasks} == modules
     for task in read.tasks:
         params = render(task.params, Scope())
         assert isinstance(params, dict)
-        assert SPECIAL_CHARACTERS in (params.get("script"), (params.get("args") or [""])[-1])
+        prefix = "set +e; " if task.module == "shell" else ""
+        assert params["script"] == prefix + SPECIAL_CHARACTERS
 
 
 async def test_scenes_and_bundles_refuse_scripts(console: Opener, tmp_path: Path) -> None:

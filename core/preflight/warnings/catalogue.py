@@ -521,9 +521,9 @@ class Warn(WarningName):
     STDIN_NOT_READ = Declared("stdin_not_read", Default.ERROR, Topic.RUNS)
     """You piped data into `preflight exec` without
     [`--stdin`](../guides/one-off-commands.md#pipe-data-into-a-command). preflight refuses a pipe or
-    a file if the command visibly reads its input, as `cat >FILE`, `sort >FILE`, `sqlite3 DB`,
-    `tee`, `dd` without `if=` and a shell without a script do. On Linux, it also refuses waiting
-    data that the calling program does not share.
+    a file if the command visibly reads its input, as `cat >FILE`, `tee`, a shell without a script,
+    a database client without a statement or a file, and a program with the operand `-` or
+    `/dev/stdin` do. On Linux, it also refuses waiting data that the calling program does not share.
 
     **Fix:** Pass `--stdin` to send the data to every machine, or add `</dev/null` if the data is
     not meant for them.
@@ -1331,8 +1331,8 @@ class Warn(WarningName):
     """
 
     PLUGIN_CANNOT_START = Declared("plugin_cannot_start", Default.ERROR, Topic.PLUGINS)
-    """A plugin that the apply is certain to need failed to start, for example because of a syntax
-    error. The apply is refused before its first change.
+    """A plugin that the apply is certain to need, or needs for a handler, failed to start, for
+    example because of a syntax error. The apply is refused before its first change.
 
     **Fix:** Correct the plugin. If an earlier task installs the plugin's library or rebuilds the
     plugin, add `ignore_warnings: [plugin_cannot_start]` to the plugin's task.

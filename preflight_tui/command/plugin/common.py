@@ -18,7 +18,12 @@ from preflight.plugins.launch import environment_of, with_dependencies
 from preflight.plugins.pins import command_of
 from preflight.project.inventory.loader import find_project
 from preflight.project.root import project_folder
-from preflight_tui.command.shared.data_arguments import errors_about, expect_object, is_json
+from preflight_tui.command.shared.data_arguments import (
+    decode_json,
+    errors_about,
+    expect_object,
+    is_json,
+)
 from preflight_tui.command.shared.running.preparation import plugin_search
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_error, print_json
@@ -54,7 +59,7 @@ def load_argument(flag: str, argument: str) -> object:
     """Parse inline JSON, or read a JSON or YAML file whose path may start with ``@``."""
     with errors_about(flag):
         if is_json(argument):
-            return msgspec.json.decode(argument)
+            return decode_json(argument)
         return read_source(Path(argument.removeprefix("@"))).data
 
 

@@ -13,7 +13,9 @@ import yaml
 from yaml.representer import SafeRepresenter
 
 from preflight.errors import ConfigError
+from preflight.parsing.nested import as_dict, as_list
 from preflight.parsing.source import parse_source, read_text
+from preflight.parsing.syntax import MAX_DEPTH, TOO_DEEP
 
 _YAML_TAG = "tag:yaml.org,2002:"
 
@@ -34,6 +36,20 @@ def errors_about(flag: str) -> Generator[None]:
         raise ConfigError(f"{flag}: {exc}") from exc
 
 
+def decode_json(text: str, float_hook: Callable[[str], object] | None = None) -> object:
+    """Parse JSON that is no deeper than a YAML file may be. Call it inside :func:`errors_about`."""
+    try:
+        value: object = msgspec.json.Decoder(float_hook=float_hook).decode(text)
+    except RecursionError:
+        raise ConfigError(TOO_DEEP) from None
+    level = [value]
+    for _ in range(MAX_DEPTH):
+        level = [inner for outer in level for inner in (*as_dict(outer).values(), *as_list(outer))]
+    if level:
+        raise ConfigError(TOO_DEEP)
+    return value
+
+
 def expect_object(flag: str, value: object) -> Mapping[str, object]:
     """Return ``value`` if it is a map. Raises :class:`ConfigError`."""
     if not isinstance(value, dict):
@@ -48,7 +64,7 @@ def load_as_written(flag: str, argument: str | None) -> yaml.Node:
     """
     if argument is None or is_json(argument):
         with errors_about(flag):
-            value = msgspec.json.Decoder(float_hook=_float_node).decode(argument or "{}")
+            value = decode_json(argument or "{}", _float_node)
         return node_of(expect_object(flag, value))
     path = Path(argument.removeprefix("@"))
     with errors_about(flag):

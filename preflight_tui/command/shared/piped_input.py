@@ -5,6 +5,7 @@ Without the flag nothing is read, because that would drain the input of a ``whil
 
 from __future__ import annotations
 
+import io
 import os
 import stat
 from collections.abc import Iterator
@@ -14,14 +15,27 @@ from preflight.errors import ConfigError
 from preflight.system.terminal import stdin_has_data
 from preflight.warnings import NamedWarning, Warn
 
+_MAX_BYTES = 2**30
+_CHUNK_BYTES = 2**20
+_TOO_LARGE = (
+    "--stdin: the input must be at most 1 GiB, and fit in memory: "
+    "save it in a file, and send that with --module file"
+)
 _ADVICE = "pass --stdin to send it to every machine, or add </dev/null if it is not meant for them"
 
 
 def read_input() -> bytes:
     """Return all of standard input. Raises :class:`ConfigError`."""
+    data = io.BytesIO()
     try:
         with open(0, "rb", closefd=False) as stream:
-            return stream.read()
+            while chunk := stream.read1(_CHUNK_BYTES):
+                data.write(chunk)
+                if data.tell() > _MAX_BYTES:
+                    raise ConfigError(_TOO_LARGE)
+        return data.getvalue()
+    except MemoryError:
+        raise ConfigError(_TOO_LARGE) from None
     except OSError as exc:
         raise ConfigError(f"--stdin: cannot read standard input: {exc.strerror or exc}") from exc
 

@@ -1,3 +1,4 @@
+import json
 import os
 import re
 import subprocess
@@ -45,6 +46,7 @@ def test_failed_script_can_be_retried_while_its_run_is_kept(project):
     [
         (["--", "true"], "required: -t"),
         (["-t", "a", "ls", "-q"], "put the command after --"),
+        (["-t", "a", "--list"], "--list"),
         (["-t", "a", "--", " "], "the command is empty"),
         (["-t", "a", "--become-user", "", "--", "true"], "--become-user is empty"),
         (["-t", "", "--", "true"], "-t is empty"),
@@ -98,6 +100,49 @@ def test_input_reaches_the_command_and_is_not_kept(project):
     assert (project / "file").read_text() == "Sommer2027x"
 
 
+def test_endless_input_is_refused(project):
+    command = f"ulimit -v 500000; {Path(sys.executable).parent}/preflight exec -t a --stdin -- true"
+    done = subprocess.run(
+        ["sh", "-c", f"{command} </dev/zero"],
+        cwd=project,
+        env=environment(project),
+        capture_output=True,
+        text=True,
+    )
+    assert (done.returncode, "at most 1 GiB, and fit in memory" in done.stderr) == (2, True)
+
+
+@pytest.mark.parametrize(("size", "code"), [(10, 0), (11, 1)])
+def test_input_has_a_limit(size, code):
+    script = "from preflight_tui.command.shared import piped_input as it\n"
+    script += "it._MAX_BYTES, it._CHUNK_BYTES = 10, 4; assert it.read_input() == bytes(10)"
+    done = subprocess.run([sys.executable, "-c", script], input=bytes(size), capture_output=True)
+    assert (done.returncode, b"at most 1 GiB" in done.stderr) == (code, bool(code))
+
+
+@pytest.mark.parametrize("depth", [201, 50_000])
+def test_params_have_a_limit(project, depth):
+    params = '{"msg": ' + "[" * depth + "]" * depth + "}"
+    outcome = preflight(project, "exec", "-t", "a", "--module", "debug", "--params", params)
+    assert outcome.code == 2
+    assert "--params: nested too deeply; the limit is 200 levels" in outcome.err
+
+
+@pytest.mark.parametrize("script", ["pgrep -f {}", "false; pgrep -f {} | cat; exit 1"])
+def test_the_command_is_in_no_process_list(project, script):
+    command = script.format(f"absent-player-{os.getpid()} -a")
+    outcome = preflight(project, "exec", "-t", "a", "--", command)
+    assert outcome.code == 1
+    assert not re.search(r"\d+ \S*sh .*absent-player", outcome.out), outcome.out
+
+
+def test_a_script_is_not_listed_as_its_first_program(project):
+    assert preflight(project, "exec", "-t", "a", "--", f"echo {'a' * 70}\ntrue").code == 0
+    for flags in ([], ["--refresh"]):
+        (row,) = json.loads(preflight(project, "changes", *flags, "--output", "json").out)
+        assert row["summary"] == "ran a script"
+
+
 def test_input_is_refused_for_windows(project):
     host = "{name: w, transport: winrm, address: 127.0.0.1, username: a, password: b}"
     (project / "preflight.yml").write_text(f"inventory: {{hosts: [{host}]}}")
@@ -121,6 +166,14 @@ def test_secret_in_the_command_is_neither_shown_nor_stored(project, secret):
     stored = [path.read_text("utf-8", "replace") for path in files]
     for text in (outcome.out, outcome.err, str(run.folder), *stored):
         assert [line for line in text.lower().splitlines() if "2027x" in line] == []
+
+
+def test_a_secret_at_the_end_of_a_shortened_script_is_masked(project):
+    hosts = [{"name": "a", "transport": "local"}]
+    make_project(project, {"pw": "Sommer2027x-and-more"}, inventory={"hosts": hosts})
+    script = f": {'a' * 45} Sommer2027x-and-more; true"
+    shown = preflight(project, "exec", "-t", "a", "--", script).out
+    assert ("(script)" in shown, "Sommer" in shown) == (True, False)
 
 
 def test_the_text_is_deleted_with_the_last_record_that_needs_it(project):

@@ -548,7 +548,7 @@ TASKS = [
     ),
     Mistake(
         "missing program in exec",
-        "not found (sh ended with exit code 127); install it, or use its full path",
+        "not found (the script ended with exit code 127); install it, or use its full path",
         [OWN_PROGRAM],
         "exec -t lobby -- publish",
         then="exec -t lobby -- <OUT>/publish",

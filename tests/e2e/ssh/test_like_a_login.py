@@ -6,7 +6,6 @@ The differences are those that ``docs/reference/special-cases.md`` lists.
 from __future__ import annotations
 
 import json
-import shlex
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -132,15 +131,11 @@ def test_command_gets_what_a_person_gets(server: Sshd, transport: str, user: str
         login = ssh_command(server) if transport == "ssh" else []
         sudo = ["sudo", "-u", user] if user else []
         as_operator(server, folder, *login, *sudo, str(probe), "person")
-        # BusyBox's own `sh -c` leaves SIGQUIT ignored, so `exec` needs a reference of its own.
-        in_sh = [*sudo, "sh", "-c", f"{probe} person-sh"]
-        as_operator(server, folder, *([*login, shlex.join(in_sh)] if login else in_sh))
         as_operator(server, folder, HEADLESS, "apply", "site.yml")
         run = [HEADLESS, "exec", "-t", "a", *(["--become-user", user] if user else []), "--"]
         as_operator(server, folder, *run, str(probe), "exec")
 
         expected = settings_in(seen / "person")
         assert {"LC_ALL=C.UTF-8", "charmap: UTF-8", "files: 0 1 2 3"} <= expected
-        differences = {form: settings_in(seen / form) ^ expected for form in tasks}
-        differences["exec"] = settings_in(seen / "exec") ^ settings_in(seen / "person-sh")
+        differences = {form: settings_in(seen / form) ^ expected for form in (*tasks, "exec")}
         assert {form: lines for form, lines in differences.items() if lines} == {}

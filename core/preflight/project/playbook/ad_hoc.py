@@ -36,6 +36,7 @@ NO_INPUT_ON_WINDOWS = "--stdin is not for Windows: send the data with a file tas
 NO_USER_ON_WINDOWS = "--become-user is not for Windows: use a task with become: {user, password}"
 
 _IS_WINDOWS = "facts.os.family == 'windows'"
+_KEEP_GOING = "set +e; "  # the script of a task would stop at its first failure
 _MAX_NAME_CHARS = 60
 _BARE_WORD = lazy_pattern(r"-[A-Za-z]\w*|[\w/\\.][\w/\\.:-]*")  # a bare -a.b would be split
 _SINGLE_QUOTE = lazy_pattern("['\u2018-\u201b]")  # PowerShell also accepts typographic quotes
@@ -83,14 +84,11 @@ def ad_hoc_playbook(
 
     sh = sh_script(command)
     name = _name(sh)
-    shell: dict[str, object]
     if renders:
-        # Some guards of `shell` read only a script, which would stop at the first failure.
-        shell = {"script": f"set +e; {_sh_template(command)}"}
-        powershell = _powershell_template(command)
+        script, powershell = _KEEP_GOING + _sh_template(command), _powershell_template(command)
     else:
-        shell = {"cmd": "sh", "args": ["-c", as_literal(sh)]}
-        powershell = as_literal(_powershell_script(command))
+        script, powershell = as_literal(_KEEP_GOING + sh), as_literal(_powershell_script(command))
+    shell = {"script": script}  # unlike an argument of sh -c, it is in no process list
     posix: dict[str, object] = {"name": name, "id": SH_COMMAND_ID, "shell": shell}
     if become:
         posix["become"] = BECOME
@@ -123,11 +121,12 @@ def script_of(playbook: bytes) -> str:
 
     try:
         task = yaml.safe_load(playbook)["tasks"][0]
-        script = task["shell"]["args"][1] if "shell" in task else task["powershell"]["script"]
+        params = task["shell" if "shell" in task else "powershell"]
+        script = params["args"][1] if "args" in params else params["script"]  # args: up to 0.18
     except (yaml.YAMLError, LookupError, TypeError):
         return ""
     literal = from_literal(str(script))
-    return literal if as_literal(literal) == script else ""
+    return literal.removeprefix(_KEEP_GOING) if as_literal(literal) == script else ""
 
 
 def has_secret(playbook: Playbook, mask: Callable[[str], str]) -> bool:
@@ -151,9 +150,12 @@ def _has_password(value: object, name: str = "") -> bool:
 
 def _name(command: str) -> str:
     """Shorten a command. It ends before a template, since masking would miss an escaped secret."""
+    from preflight.project.playbook.program_names import SCRIPT_MARK, is_script  # rarely needed
+
     text = command.strip().replace("\n", " ")
     limit = start.end() if (start := re.search(r"\{(?=[{%])", text)) else _MAX_NAME_CHARS
-    return truncate(text, min(limit, _MAX_NAME_CHARS))
+    name = truncate(text, min(limit, _MAX_NAME_CHARS))
+    return name + SCRIPT_MARK if is_script(command) and not is_script(name) else name
 
 
 def _powershell_script(command: Sequence[str]) -> str:

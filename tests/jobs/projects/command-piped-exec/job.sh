@@ -6,6 +6,8 @@ echo new | refused stdin_not_read preflight exec -t here -- 'cat >/etc/app.conf'
 # A function shares its input with preflight, as a loop does.
 everywhere() { preflight exec -t here -- "$@"; }
 echo new | refused stdin_not_read everywhere 'sort >/etc/app.conf'
+echo new | refused stdin_not_read everywhere install /dev/stdin /etc/app.conf
+echo new | refused stdin_not_read timeout 40 preflight exec -t here -- sed -n 'w /etc/app.conf' -
 prints old cat /etc/app.conf
 
 head -c 5000000 /dev/urandom >/tmp/video
@@ -14,7 +16,7 @@ cmp /tmp/video /srv/video
 on lobby cmp - /srv/video </tmp/video
 
 printf 'here\nlobby\n' | while read -r host; do
-    preflight exec -t "$host" -- "echo $host | tee /tmp/name"
+    preflight exec -t "$host" -- "echo $host | tee /tmp/name; tar cf - /tmp/name | tar tf - | cut -d - -f 1"
 done
 prints here cat /tmp/name
 prints lobby on lobby cat /tmp/name
