@@ -19,7 +19,6 @@ from preflight.control import bind_kill_event
 from preflight.errors import Reason, TargetError
 from preflight.events import Stream
 from preflight.interfaces.target import KillReport, Target
-from preflight.targets.posix import shell as posix_shell
 from preflight.templating.references import KNOWN_KEYS
 from tests.support.locking_plugin import assert_cleans_up
 from tests.support.processes import (
@@ -256,48 +255,17 @@ async def test_scripts_run_concurrently(exec_target: TargetFixture) -> None:
         assert [task.result().text for task in turns] == [f"{n}\n" for n in range(many)]
 
 
-async def test_leftover_processes_in_the_group_are_killed(exec_target: TargetFixture) -> None:
+@pytest.mark.tier("full", "ssh", "ssh root")
+async def test_leftover_processes_keep_running(exec_target: TargetFixture) -> None:
     seconds = unique_duration()
-    async with entered(exec_target) as target:
-        result = await target.exec(f"sleep {seconds} & nohup sleep {seconds} & echo started")
-        assert (result.text, result.killed_children) == ("started\n", True)
-        await wait_for_no_sleepers(seconds)
-        assert not (await target.exec("true & wait")).killed_children
-
-
-@pytest.mark.tier("ci")
-@pytest.mark.parametrize(
-    ("script", "is_kept", "loss"),
-    [
-        ("sleep {kept} >/dev/null 2>&1 &", True, ""),
-        ("cd / && nohup sleep {kept} >/dev/null 2>&1 &", True, ""),
-        ("bash -c 'cd / && sleep {kept} >/dev/null 2>&1 && : &'", True, ""),
-        ("for n in 1; do sleep {kept}; done >/dev/null 2>&1 &", True, ""),
-        (
-            "bash -c 'exec > >(tee /dev/null) 2>&1; (sleep {kept} &>/dev/null; :) &'",
-            True,
-            "",
-        ),
-        ("sleep {other} & tail -f /dev/null &", False, ""),
-        ("(sleep {other}; echo late) &", False, "shell"),
-        ("sleep {kept} >/dev/null 2>&1 & nohup sleep {other} & exit 1", True, "program"),
-        ("perl -e 'sleep 300' >/dev/null &", False, "program"),
-        ("perl -e 'sleep 300' 2>&1 | tee /dev/null &", False, "program"),
-        ("nohup sleep {other} >/dev/null 2>&1 & sleep 0.1; kill $$", False, "program"),
-    ],
-)
-async def test_only_a_process_that_holds_the_output_is_killed(exec_target, script, is_kept, loss):
-    kept, other = unique_duration(), unique_duration()
     try:
         async with entered(exec_target) as target:
-            result = await target.exec(script.format(kept=kept, other=other))
-            assert result.killed_children == (loss == "program")
-            assert result.killed_waiting_shell == (loss == "shell")
-            await wait_for_no_sleepers(other)
+            result = await target.exec(f"sleep {seconds} & echo started")
+            assert result.text == "started\n"
             assert (await target.exec("echo next")).text == "next\n"
-        assert bool(sleepers(kept)) == is_kept
+        await wait_for_sleeper(seconds)
     finally:
-        kill_and_wait(*sleepers(kept), *sleepers(other))
+        kill_and_wait(*sleepers(seconds))
 
 
 @pytest.mark.tier("ci")
@@ -307,33 +275,6 @@ async def test_cancel_kills_a_process_despite_nohup(exec_target: TargetFixture) 
     async with entered(exec_target) as target:
         await cancel_when_ready(target, script)
         await wait_for_no_sleepers(seconds)
-
-
-@pytest.mark.parametrize(("program", "fails"), [("sleep", False), ("perl -e sleep", True)])
-async def test_without_proc_nothing_is_kept(exec_target, monkeypatch, program, fails) -> None:
-    script = posix_shell.END_BACKGROUND.replace("/proc/self/", "/missing/")
-    for module in ("posix", "local"):
-        monkeypatch.setattr(f"preflight.targets.{module}.shell.END_BACKGROUND", script)
-    seconds = unique_duration()
-    async with entered(exec_target) as target:
-        result = await target.exec(f"{program} {seconds} >/dev/null 2>&1 &")
-        assert (result.killed_children, result.killed_waiting_shell) == (fails, not fails)
-        await wait_for_no_sleepers(seconds)
-
-
-async def test_daemon_may_leave_the_group_after_its_script_exits(exec_target, monkeypatch) -> None:
-    delays = "02 05 1 1 2"
-    assert delays in posix_shell._BOOT
-    monkeypatch.setattr(posix_shell, "_BOOT", posix_shell._BOOT.replace(delays, "1 " * 300))
-    monkeypatch.setattr("preflight.targets.local.shell._DETACH_S", 30.0)
-    seconds = unique_duration()
-    daemon = f"sleep 0.05; exec setsid sleep {seconds}"
-    try:
-        async with entered(exec_target) as target:
-            await target.exec(f"({daemon}) >/dev/null 2>&1 </dev/null &")
-            await wait_for_sleeper(seconds)
-    finally:
-        kill_and_wait(*sleepers(seconds))
 
 
 async def test_grandchild_holding_the_streams_does_not_block(exec_target: TargetFixture) -> None:

@@ -11,7 +11,7 @@ import msgspec
 
 from preflight.errors import TargetError
 from preflight.events import Stream, TargetInfo
-from preflight.warnings import NamedWarning, Warn
+from preflight.warnings import NamedWarning
 
 OnLine = Callable[[Stream, str], None]
 
@@ -28,36 +28,17 @@ Such a script depends on no variable and no working directory, and exits only to
 """
 
 
-_KILLED = (
-    "a process that it left in the background was killed: to keep it running, redirect both of "
-    "its outputs, as in {example} >LOG 2>&1 &, or run it as a service; to let it finish, end "
-    "the script with wait"
-)
-
-
 class ExecResult(msgspec.Struct, frozen=True, kw_only=True):
     """The output and exit code of a script.
 
     ``exit_code`` is 128 + n after signal n. ``truncated`` means that a stream exceeded
-    ``keep_bytes``; ``on_line`` still received every line. ``killed_children`` means that
-    a program which the script left in the background was killed when it ended.
-    ``killed_waiting_shell`` means the same for a shell that was waiting, as for ``sleep``.
+    ``keep_bytes``; ``on_line`` still received every line.
     """
 
     stdout: bytes = b""
     stderr: bytes = b""
     exit_code: int = 0
     truncated: bool = False
-    killed_children: bool = False
-    killed_waiting_shell: bool = False
-
-    @property
-    def background_warning(self) -> NamedWarning | None:
-        """The warning about killed processes. A waiting shell may have been only a watchdog."""
-        if not (self.killed_children or self.killed_waiting_shell):
-            return None
-        text = _KILLED.format(example="PROGRAM" if self.killed_children else "(COMMANDS)")
-        return Warn.BACKGROUND_PROCESS_KILLED.saying(text, is_advisory=not self.killed_children)
 
     @property
     def text(self) -> str:

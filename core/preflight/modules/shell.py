@@ -85,18 +85,17 @@ the path.
 
 ## Keep a background process running
 
-To keep a process running after the command exits, redirect both of its output streams:
+preflight never kills what a finished command has left running. The task ends with its command, and
+later output is discarded, so redirect any output that you want to keep:
 
 ```yaml
 - shell: {script: "./player >player.log 2>&1 &"}
 ```
 
-A background process that still holds the task's output is killed, even with `nohup`, and the task
-fails. On other systems than Linux, only a daemon that detaches itself, as with `setsid`, keeps
-running.
+If the next task needs the result of background work, end the script with `wait`.
 
-A cancel or a timeout sends SIGTERM to all of the command's processes, and SIGKILL one second later.
-A clean-up in a `trap` must finish within that second.
+A cancel or a timeout sends SIGTERM to all processes of an unfinished command, and SIGKILL one
+second later. A clean-up in a `trap` must finish within that second.
 
 Nothing restarts a background process after a crash or a reboot. For that, make the program a
 [service](service.md), or an [app](../apps.md) if it has a window.
@@ -354,11 +353,9 @@ class CommandModule:
         return env | {_GUARDS: " ".join(errors)}
 
     def record(self, result: ExecResult, ctx: TaskContext) -> None:
-        """Pass on the result of the user's command, and warn if its children were killed."""
+        """Pass on the result of the user's command, and its warnings."""
         ctx.on_command(result)
         self.relay_warnings(result, ctx)
-        if (warning := result.background_warning) and _is_accepted(result, ctx):
-            ctx.warn(warning)
 
 
 class ShellModule(CommandModule):

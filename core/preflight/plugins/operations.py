@@ -401,8 +401,6 @@ class OperationServer:
                 completed = await run_streamed(script, ctx, keep_bytes, stdin=stdin, env=env)
             else:
                 completed = await ctx.exec(script, stdin=stdin, env=env, keep_bytes=keep_bytes)
-        if completed.exit_code == 0 and (warning := completed.background_warning):
-            ctx.warn(warning)
         if completed.exit_code != 0 and self._hide is not None:
             for line in lines_with_secret_parts(completed, ctx.mask):  # the plugin may quote it
                 self._hide(line)

@@ -876,14 +876,6 @@ class Warn(WarningName):
     **Fix:** Correct the cause in the message.
     """
 
-    BACKGROUND_PROCESS_KILLED = Declared("background_process_killed", Default.ERROR, Topic.SYSTEM)
-    """A command such as `player &` started a background process that held the task's output, so
-    the process was killed when the command exited.
-
-    **Fix:** [Redirect both output streams](modules/shell.md#keep-a-background-process-running), as
-    in `player >player.log 2>&1 &`, or run the program as a service.
-    """
-
     CONSOLE_SIGNED_IN = Declared("console_signed_in", Default.WARN, Topic.SYSTEM)
     """Another account, such as `pi`, logs in automatically on a text or serial console. A visitor
     with a keyboard may reach that account's shell with Ctrl+Alt+F1.
@@ -1449,6 +1441,7 @@ RETIRED = frozenset(
         "app_exit_code_lost",
         "app_link_leaves_build",
         "app_restarts_itself",
+        "background_process_killed",
         "browser_account_missing",
         "browser_not_closed",
         "browser_page_missing",

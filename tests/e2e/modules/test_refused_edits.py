@@ -139,7 +139,7 @@ def test_advice_for_a_line_of_another_stanza_sets_it_below_the_anchor(tmp_path):
 
 def test_warning_that_later_tasks_share_is_listed_with_those_tasks(tmp_path):
     files = [tmp_path / name for name in "abc"]
-    script = "echo 'started'; (sleep 300; echo late) &"
+    script = "echo 'preflight-warning: the lamp is old' >&2"
     code, output = run(tmp_path, *({"shell": {"script": f"touch {f}; {script}"}} for f in files))
     assert code == 0
-    assert "Task 0, Task 1 and 1 more: a process that it left in the background" in output
+    assert "Task 0, Task 1 and 1 more: the lamp is old" in output

@@ -210,14 +210,12 @@ def test_mistakes_are_reported_as_for_built_in_modules(tmp_path):
     mirror = f"CheckResult(not handle.compare('{tmp_path}/out', '{{{{ item }}}}', delete=True))"
     write(
         tmp_path,
-        probe("CheckResult(not handle.run_command('(sleep 60; true) &'))"),
         probe("open('prices.csv')", ignore_errors=True),
         probe(mirror, for_each=["a", "b"]),
         probe(apply=f"handle.put_file('{tmp_path}/f', b'', mode=440)"),
     )
     outcome = run(tmp_path)
-    killed, deleted = warnings(outcome)
-    assert "in the background was killed" in killed
+    (deleted,) = warnings(outcome)
     assert "delete each other's files" in deleted
     assert "controller-path" in outcome.out
     assert "0o440" in events(outcome, "task_finished")[-1]["error"]

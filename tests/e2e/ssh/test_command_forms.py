@@ -163,7 +163,9 @@ async def test_daemons_of_finished_commands_survive_a_lost_connection(server, fo
                 for form in FORMS:
                     await run_as(form, bench, start_daemon(f"sleep {seconds}"))
                 line.cut()
-            await eventually(lambda: len(server.processes()) <= len(FORMS))
+            # Each daemon holds its command's two outputs, and a cat discards each of those.
+            left = sorted([f"sleep {seconds}", "cat", "cat"] * len(FORMS))
+            await eventually(lambda: sorted(each.command for each in server.processes()) == left)
             assert len(sleepers(seconds)) == len(FORMS)
     finally:
         kill_and_wait(*sleepers(seconds))

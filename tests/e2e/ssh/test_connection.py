@@ -204,14 +204,11 @@ async def test_works_with_low_max_sessions(servers: Servers, folder: Path, sessi
 
 
 async def test_daemon_output_does_not_reach_later_commands(servers: Servers, folder: Path) -> None:
-    """Output between commands makes the next one use a new shell."""
     async with default_timeout(), ssh_target(servers.get()) as target:
         idle, busy, done = folder / "idle", folder / "busy", folder / "done"
         daemon = f"{until_exists(idle)}; echo stray; {until_exists(busy)}; echo stray >&2"
         await target.exec(start_daemon(f"sh -c '{daemon}; touch {done}'"))
         idle.touch()
-        shell = target._session._pools[None].first._work.shell
-        await eventually(lambda: not shell.usable)  # the stray output has arrived
         result = await target.exec(f"touch {busy}; {until_exists(done)}; echo mine")
         assert (result.stdout, result.stderr) == (b"mine\n", b"")
 

@@ -11,8 +11,9 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.interfaces.target import Become
-from preflight.targets.posix.background import END_BACKGROUND, FINISH_S
+from preflight.targets.posix.background import FINISH_S, WAIT_FOR_READERS
 from tests.support.modules import Workbench, workbench
+from tests.support.processes import kill_and_wait, sleepers, unique_duration, wait_for_sleeper
 from tests.support.ssh_fixtures import ssh_target
 from tests.support.sshd import Sshd, sudo_skip_reason
 from tests.support.system_shell import server_with_shell
@@ -39,9 +40,9 @@ def finish_s() -> int:
 
 @pytest.fixture
 async def bench(server, folder, finish_s, monkeypatch) -> AsyncIterator[Workbench]:
-    functions = END_BACKGROUND.replace(f"pf_finish_s={FINISH_S}", f"pf_finish_s={finish_s}")
+    functions = WAIT_FOR_READERS.replace(f"pf_finish_s={FINISH_S}", f"pf_finish_s={finish_s}")
     for module in ("posix", "local"):
-        monkeypatch.setattr(f"preflight.targets.{module}.shell.END_BACKGROUND", functions)
+        monkeypatch.setattr(f"preflight.targets.{module}.shell.WAIT_FOR_READERS", functions)
     monkeypatch.setattr("preflight.targets.local.shell.FINISH_S", finish_s)
     async with workbench(folder) as bench:
         if server is None:
@@ -105,14 +106,18 @@ async def test_reader_of_a_pipe_may_finish(bench, script, lines) -> None:
 @pytest.mark.parametrize(
     ("finish_s", "script"),
     [
-        (0, "echo data | tee >(sleep 1000; cat >copy)"),
-        (1000, "tail -f /dev/null | cat >copy &"),  # a reader with a writer is not waited for
+        (0, "echo data | tee >(sleep {} || cat >copy)"),
+        (1000, "sleep {} | cat >copy &"),  # a reader with a writer is not waited for
     ],
 )
-async def test_reader_that_does_not_finish_is_an_error(bench, finish_s, script) -> None:
-    (warning,) = await run(bench, f"#!/bin/bash\n{script}")
-    assert not warning.is_advisory
-    assert "end the script with wait" in warning.text
+async def test_reader_that_does_not_finish_keeps_running(bench, finish_s, script) -> None:
+    seconds = unique_duration()
+    try:
+        assert await run(bench, f"#!/bin/bash\n{script.format(seconds)}") == []
+        await wait_for_sleeper(seconds)
+    finally:
+        kill_and_wait(*sleepers(seconds))
+    await eventually((bench.folder / "copy").exists)
 
 
 @pytest.mark.parametrize("line", ["", "#!/bin/bash\n"])

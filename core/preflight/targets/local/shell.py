@@ -27,7 +27,7 @@ from preflight.system.pipe_reader import PipeReader
 from preflight.system.processes import KILL_S, TERM_S, Process, StopReport
 from preflight.targets.local import guard
 from preflight.targets.local.pipes import PipeWriter
-from preflight.targets.posix.background import END_BACKGROUND, FINISH_S, FIRST_SIGNAL_CODE
+from preflight.targets.posix.background import FINISH_S, WAIT_FOR_READERS
 from preflight.targets.posix.kill import (
     MARK,
     STANDALONE_FUNCTIONS,
@@ -42,7 +42,7 @@ from preflight.targets.posix.work_shell import WorkShell, ignore
 from preflight.targets.transfer import describe_os_error
 
 _DRAIN_S = 0.5  # a daemon may keep writing to the pipes after its script has exited
-_DETACH_S = 0.5  # for a daemon to leave the process group after its script has exited
+_LAST_OUTPUT_S = 0.5  # for what a script's children print just after it has exited
 _SIGNAL_S = 2.0  # for sudo to send a signal
 _KILL_SCRIPT_S = _SIGNAL_S + TERM_S + KILL_S
 _STOP_S = 28.0  # covers every step, including stopping a sudo that hangs
@@ -76,7 +76,6 @@ async def run_script(
     on_stdout: Callable[[bytes], None] = ignore,
     on_stderr: Callable[[bytes], None] = ignore,
     on_kill: OnKill | None = None,
-    on_children_killed: Callable[[set[str]], None] = ignore,
 ) -> int:
     """Run a script in a new shell and return its exit code. Cancellation kills all it started."""
     op = new_operation_id()
@@ -84,11 +83,11 @@ async def run_script(
     shell = _ShellProcess(exports + script, {**env, MARK: op}, become, on_stdout, on_stderr)
     with closing(shell):
         try:
-            await shell.communicate(stdin, on_children_killed)
+            await shell.communicate(stdin)
         except asyncio.CancelledError:
             await shell.cancel(on_kill)
             raise
-        shell.discard_later_output()
+        shell.leave_running()
     return shell.exit_code
 
 
@@ -240,10 +239,8 @@ class _ShellProcess:
                 raise
         self.stdin.write(self._preamble)
 
-    async def communicate(
-        self, stdin: Iterable[bytes], on_children_killed: Callable[[set[str]], None] = ignore
-    ) -> None:
-        """Send ``stdin``, wait for the script to exit, and kill what still holds its output."""
+    async def communicate(self, stdin: Iterable[bytes]) -> None:
+        """Send ``stdin``, and wait for the script to exit and for the rest of its output."""
         await self.authenticate()
         if self._become is not None and sys.platform == "linux":
             # Lets the other account open /dev/stdin. Only a pipe's holders have a path to it.
@@ -251,33 +248,27 @@ class _ShellProcess:
                 os.fchmod(self.process.stdin_fd, 0o644)
         self.stdin.finish(stdin)
         await self.process.wait_exit()
-        has_children = not await self.process.wait_group_exit(_DETACH_S)
-        if has_children and self._op and (letter := await self._end_background()):
-            on_children_killed({letter})
-            await self.drain()
-            self._keeps_group = True
-            return
-        self.process.kill_group()
-        if has_children and await self.process.wait_group_exit(_DETACH_S):  # sudo's may survive
-            on_children_killed({"K"})
+        await self.drain()
+        is_output_held = any(reader.is_open for reader in self._readers)
+        if is_output_held and not await self.process.wait_group_exit(_LAST_OUTPUT_S) and self._op:
+            await self._wait_for_readers()
         await self.drain()
 
-    async def _end_background(self) -> str:
-        """Return what ``pf_end_background`` prints for the group of a script that has exited."""
-        if _was_signalled(self.process.pid):
-            return ""
+    async def _wait_for_readers(self) -> None:
+        """Wait for the processes of the group that read the rest of a pipe."""
         outputs = map(_pipe_link, (self.process.stdout_fd, self.process.stderr_fd))
         arguments = shlex.join([str(self.process.pid), *outputs, self._stdin_link])
-        script = f"{END_BACKGROUND}pf_end_background {arguments}"
-        return (await _run_kill_script(script, self._become, FINISH_S + _KILL_SCRIPT_S)).strip()
+        script = f"{WAIT_FOR_READERS}pf_wait_for_readers {arguments}"
+        await _run_helper(script, self._become, FINISH_S + _KILL_SCRIPT_S)
 
     async def drain(self) -> None:
         """Read the output that is left in the pipes."""
         for reader in self._readers:
             await reader.drain(_DRAIN_S)
 
-    def discard_later_output(self) -> None:
-        """Keep the pipes readable for a daemon that holds them, or SIGPIPE would end it."""
+    def leave_running(self) -> None:
+        """Spare the script's processes, and keep their pipes readable to prevent SIGPIPE."""
+        self._keeps_group = True
         outputs = self.process.stdout_fd, self.process.stderr_fd
         for reader, fd in zip(self._readers, outputs, strict=True):
             if reader.is_open:
@@ -291,7 +282,7 @@ class _ShellProcess:
             await run_shielded(self.process.kill(), within_s=KILL_S + 1)
 
     def close(self) -> None:
-        """Kill what remains of the group, and release the pipes."""
+        """Release the pipes, and kill the group unless it is to be left running."""
         self.stdin.close()
         for reader in self._readers:
             reader.close()
@@ -340,24 +331,12 @@ class _ShellProcess:
 
     async def _signal_as(self, become: Become, signal_name: str) -> None:
         if self.process.pid > 1 and self.process.returncode is None:
-            await _run_kill_script(
-                f"kill -s {signal_name} -- -{self.process.pid}", become, _SIGNAL_S
-            )
+            await _run_helper(f"kill -s {signal_name} -- -{self.process.pid}", become, _SIGNAL_S)
 
 
 def _pipe_link(fd: int) -> str:
     """Return how ``/proc`` shows a pipe."""
     return f"pipe:[{os.fstat(fd).st_ino}]"
-
-
-def _was_signalled(pid: int) -> bool:
-    """Return whether a signal may have ended a child that has exited, without reaping the child."""
-    if sys.platform != "win32":
-        with suppress(ChildProcessError):  # SIGCHLD is ignored, so the exit code is lost
-            status = os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT)
-            if status is not None and status.si_code == os.CLD_EXITED:
-                return status.si_status >= FIRST_SIGNAL_CODE
-    return True
 
 
 def _spawn(argv: list[str], variables: Mapping[str, str]) -> Process:
@@ -406,8 +385,8 @@ def stdin_loader(script: str, env: Mapping[str, str]) -> tuple[str, bytes]:
     return _RUN_FROM_STDIN.format(end=end), program
 
 
-async def _run_kill_script(script: str, become: Become | None, within_s: float) -> str:
-    """Run a script that sends signals and return its output, ignoring failures."""
+async def _run_helper(script: str, become: Become | None, within_s: float) -> str:
+    """Run a script that signals or watches processes and return its output, ignoring failures."""
     output = bytearray()
     with (
         suppress(TimeoutError, TargetError),
@@ -435,7 +414,7 @@ async def _kill_detached(op: str, become: Become | None, *, was_killed: bool) ->
     async def kill(grace: int) -> None:
         nonlocal result
         script = f"{STANDALONE_FUNCTIONS}pf_kill {op} - 0 {grace}"
-        result = KillResult.parse((await _run_kill_script(script, become, _KILL_SCRIPT_S)).split())
+        result = KillResult.parse((await _run_helper(script, become, _KILL_SCRIPT_S)).split())
 
     await kill_with_grace(kill)
     return result

@@ -147,7 +147,6 @@ class LocalTarget:
         become = await self._authorize(become)
         out = LiveLines("out", on_line, keep_bytes)
         err = LiveLines("err", on_line, keep_bytes)
-        killed: set[str] = set()  # the letters of pf_end_background
         with closing(err), closing(out):
             if short and not stdin and self._pools is not None:
                 if become not in self._pools:
@@ -164,15 +163,12 @@ class LocalTarget:
                     on_stdout=out.feed,
                     on_stderr=err.feed,
                     on_kill=on_kill,
-                    on_children_killed=killed.update,
                 )
         return ExecResult(
             exit_code=code,
             stdout=out.captured,
             stderr=err.captured,
             truncated=out.truncated or err.truncated,
-            killed_children="K" in killed,
-            killed_waiting_shell="W" in killed,
         )
 
     async def put_file(

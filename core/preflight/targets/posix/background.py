@@ -1,82 +1,96 @@
-"""Decide what happens to the processes that a script leaves in its process group.
+"""Shell functions for the processes that a finished command has left running.
 
-A process that holds the script's output is killed, unless it is about to finish. All
-others keep running. Only descriptors 0 to 9 count: while a redirection applies, ``sh`` keeps a
-copy of the old output above them.
+Those processes are never killed. They matter only while they hold the command's output: the task
+may have to wait for the last of that output, and what they write later must be discarded.
 """
 
 from __future__ import annotations
 
 from preflight.scripting.posix import compact
 
-FIRST_SIGNAL_CODE = 128
-"""From this exit code on, a signal has ended the script, as in a cancel. Nothing is kept then."""
 FINISH_S = 10
-"""How long a process whose input has ended may take to finish."""
+"""How long a task waits for a process whose input has ended."""
 
-# The arguments of pf_end_background are the group, and the link targets of the script's stdout,
-# stderr and, if known, stdin, such as pipe:[123]. It prints K if it has killed a program, W if only
-# a shell that was waiting for another killed process, and otherwise a hyphen.
-#
-# A process that reads a pipe without writers, as in `tee >(gzip >log.gz)`, is probably finishing
-# its work, and so gets FINISH_S first. A shell with a pipe as its input is never just a watchdog.
-#
-# A tee passes on what it reads, so its input counts as the script's output too. The tee gets time
-# to finish after its writers are gone. The scan is also repeated because a shell may start another
-# child just before it is killed. A process that ignores SIGHUP was started with nohup, and so was
-# meant to stay, whatever its name. Without /proc, the holders are unknown, so nothing is kept.
-END_BACKGROUND = f"pf_finish_s={FINISH_S}" + compact(r"""
-pf_pids() { grep -lsE "\) [^ZX] $1( -?[0-9]+){20,}\$" /proc/[0-9]*/stat | cut -d/ -f3; }
-pf_ignores_hup() { grep -qs '^SigIgn:.*[13579bdf]$' "/proc/$1/status"; }
-pf_holds() { ls -ld "/proc/$1/fd/"? | grep -qF "$outputs"; }
-pf_is_tee() { grep -qx tee "/proc/$1/comm" && [ -p "/proc/$1/fd/0" ]; }
-pf_is_shell() { readlink "/proc/$1/exe" | grep -qE '/((a|ba|da|m?k|z)?sh|busybox)$'; }
-pf_reads_pipe() {
-  [ -p "/proc/$1/fd/0" ] && input=$(readlink "/proc/$1/fd/0") && [ "$input" != "$own_input" ]
-}
+# A process that holds the output and reads a pipe without writers, as in `tee >(gzip >log.gz)`, is
+# finishing the command's work. The arguments of pf_wait_for_readers are the command's group, and
+# the link targets of its stdout, stderr and, if known, stdin, such as pipe:[123]. Only descriptors
+# 0 to 9 count, because sh keeps a copy of the old output above them while a redirection applies.
+WAIT_FOR_READERS = f"pf_finish_s={FINISH_S}" + compact(r"""
 pf_is_finishing() {
-  for pid in $(pf_pids "[0-9]+ $1"); do
-    pf_reads_pipe "$pid" && pf_holds "$pid" || continue
+  for file in $(grep -lsE "\) [^ZX] [0-9]+ $1( -?[0-9]+){20,}\$" /proc/[0-9]*/stat); do
+    fds=${file%stat}fd
+    [ -p "$fds/0" ] && input=$(readlink "$fds/0") && [ "$input" != "${4-}" ] || continue
+    ls -ld "$fds/"? | grep -qF -e "$2" -e "$3" || continue
     ls -l /proc/[0-9]*/fd/ | grep '^l.w' | grep -qF "$input" || return 0
   done
   return 1
 }
 pf_uptime() { IFS=. read -r now _ </proc/uptime; }
-pf_loss() {
-  if pf_ignores_hup "$1" && ! pf_ignores_hup $$; then echo K; return; fi
-  grep -qxE 'sleep|tail' "/proc/$1/comm" && return
-  children=$(pf_pids "$1")
-  if [ -n "$children" ] && pf_is_shell "$1" && ! pf_reads_pipe "$1"; then
-    for child in $children; do pf_is_tee "$child" || ! pf_holds "$child" || echo W; done
-  elif pf_holds "$1"; then echo K
-  fi
-}
-pf_end_background() (
-  if [ ! -r /proc/self/stat ]; then
-    ps -A -o pgid= -o comm= | grep "^ *$1 " | grep -qvE '[ /](sleep|tail|(ba|z)?sh|<defunct>)$' ||
-      { kill -KILL "-$1"; echo W; }
-    exit
-  fi
-  outputs="$2
-$3" own_input=${4-} losses=
+pf_wait_for_readers() (
   pf_uptime && limit=$((now + pf_finish_s))
-  while pf_uptime && [ "$now" -le "$limit" ] && pf_is_finishing "$1"; do sleep 0.1 || sleep 1; done
-  for round in 1 2 3 4 5 6 7 8 9; do
-    holders= tees= members=$(pf_pids "[0-9]+ $1")
-    for pid in $members; do
-      pf_is_tee "$pid" && pf_holds "$pid" && input=$(readlink "/proc/$pid/fd/0") || continue
-      tees="$tees $pid" outputs="$outputs
-$input"
-    done
-    for pid in $members; do
-      pf_holds "$pid" && ! pf_is_tee "$pid" || continue
-      holders="$holders $pid" losses=$losses$(pf_loss "$pid")
-    done
-    [ -n "$holders$tees" ] || break
-    kill -KILL $holders || sleep 0.3
-  done
-  kill -KILL $tees && losses=W$losses
-  case $losses in *K*) echo K ;; *W*) echo W ;; *) echo - ;; esac
+  while pf_uptime && [ "$now" -le "$limit" ] && pf_is_finishing "$@"; do sleep 0.1 || sleep 1; done
 ) 2>/dev/null
 """)
-"""Defines ``pf_end_background``. If it prints nothing, the caller must kill the whole group."""
+"""Defines ``pf_wait_for_readers``, which does nothing without ``/proc``."""
+
+# All commands of a work shell share its output, which these functions find at descriptors 3 and 4.
+#
+# pf_is_output_held runs after every command, so it uses only built-in commands. It looks at the
+# pids that were given out since the command's own pid $1, which also finds a daemon that has left
+# the group. It then reads the newest pid again, since a daemon may fork and exit in the meantime.
+# If the descriptors of a process are hidden, as after sudo, it counts if it is in the command's
+# session. Without /proc, or if the pids have wrapped around, any process in the group counts.
+#
+# Opening a pipe through /proc gives a new reading end, which prevents SIGPIPE after the SSH server
+# has closed its own. pf_discard_output must not read the end of the command's output, so it first
+# waits for the end of the shell's input. Each cat exits together with the last writer of its pipe.
+RELEASE_OUTPUT = compact(r"""
+pf_may_hold_output() {
+  [ -e "/proc/$2" ] || return 1
+  # A new process may move its descriptors during the first round, or hide them by starting sudo.
+  for pf_round in 1 2; do
+    for pf_fd in "/proc/$2/fd/"*; do
+      if [ "$pf_fd" -ef /proc/$$/fd/3 ] || [ "$pf_fd" -ef /proc/$$/fd/4 ]; then return 0; fi
+    done
+  done
+  [ ! -e "/proc/$2/cwd" ] && read -r pf_stat <"/proc/$2/stat" || return 1
+  set -- "$1" ${pf_stat##*) }
+  [ "$2" != Z ] && [ "$5" = "$1" ]
+}
+pf_is_output_held() {
+  pf_seen=$1 pf_newest=
+  while read -r _ _ _ _ pf_newest </proc/loadavg && [ "$pf_seen" -lt "$pf_newest" ]; do
+    while [ "$pf_seen" -lt "$pf_newest" ]; do
+      pf_seen=$((pf_seen + 1))
+      if pf_may_hold_output "$1" "$pf_seen"; then return 0; fi
+    done
+  done
+  [ "$pf_seen" != "$pf_newest" ] && kill -0 "-$1"
+}
+pf_discard_output() (
+  [ -p /proc/$$/fd/3 ] && [ -p /proc/$$/fd/4 ] && cd / || exit
+  exec 5</proc/$$/fd/3 6</proc/$$/fd/4 7<&0 >/dev/null 3>&- 4>&-
+  $pf_setsid sh -c 'cat <&7; cat <&5 & exec cat <&6' &
+)
+pf_release_output() {
+  for pf_delay in 02 05 1 1 2; do
+    pf_is_output_held "$1" || return 0
+    sleep "0.$pf_delay" || { sleep 1; break; }
+  done
+  pf_wait_for_readers "$1" "$(readlink /proc/$$/fd/3)" "$(readlink /proc/$$/fd/4)"
+  pf_is_output_held "$1" || return 0
+  pf_discard_output
+  pf_held=' H'
+}
+""")
+"""Defines ``pf_release_output PID`` for a work shell, which needs :data:`WAIT_FOR_READERS`.
+
+It gives the command's last output half a second to arrive. If a process still holds the output
+then, it sets ``$pf_held``, and the shell must get no further input.
+"""
+
+SHARE_OUTPUT = "[ -p /proc/$$/fd/1 ] && [ -p /proc/$$/fd/2 ] && (chmod a+r /proc/$$/fd/[12] 2>&-)"
+"""Run before sudo, this lets ``pf_discard_output`` open the login's pipes as another account.
+
+No third account gains access, because only a pipe's holders have a path to it.
+"""

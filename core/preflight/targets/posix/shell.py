@@ -15,7 +15,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from preflight.errors import Reason, TargetError
 from preflight.scripting.posix import compact
-from preflight.targets.posix.background import END_BACKGROUND
+from preflight.targets.posix.background import RELEASE_OUTPUT, WAIT_FOR_READERS
 from preflight.targets.posix.kill import MARK
 from preflight.targets.posix.lease import CLOCK
 
@@ -32,8 +32,7 @@ RUN = "PREFLIGHT_RUN"
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
 
 # Each script leads its own session. A child of a shell without job control is not a group leader,
-# so setsid does not fork and the exit code is the script's. When the script ends, what still
-# holds its output is killed.
+# so setsid does not fork and the exit code is the script's.
 #
 # A script runs in the foreground, because `&` makes it ignore SIGINT and SIGQUIT, which dash and
 # BusyBox cannot undo. There is no $! then, so the script's shell reports its own pid: to the work
@@ -77,19 +76,22 @@ pf_start() {
 # Runs the function pf_script, which finds stdout and stderr at 3 and 4. This shell has no stderr
 # meanwhile, or it would report a script that was killed.
 pf_run_script() {
-  pf_killed=
-  { pf_group=$(pf_script); pf_code=$?; } 3>&1 4>&2 2>/dev/null
+  pf_held=
+  {
+    pf_group=$(pf_script)
+    pf_code=$?
+    case $pf_group in '' | 0* | 1 | *[!0-9]*) ;; *) pf_after_script "$1" "$pf_group" ;; esac
+  } 3>&1 4>&2 2>/dev/null
   unset -f pf_script
-  case $pf_group in '' | 0* | 1 | *[!0-9]*) ;; *) pf_kill_group "$pf_group" ;; esac
   pf_report_end "$1"
 }
 pf_end() {
-  pf_killed=
+  pf_held=
   case $2 in '' | 0* | 1 | *[!0-9]* | "$pf_last") pf_code=126 ;; *) pf_wait "$@" ;; esac
   pf_report_end "$1"
 }
 pf_report_end() {
-  printf '\036%s E %s\n' "$1" "$pf_code$pf_killed"
+  printf '\036%s E %s\n' "$1" "$pf_code$pf_held"
   printf '\036%s\n' "$1" >&2
 }
 pf_wait() {
@@ -97,18 +99,11 @@ pf_wait() {
   printf '\036%s P %s\n' "$1" "$2 $pf_now"
   { wait "$2"; pf_code=$?; } 2>/dev/null
 }
-# Unless a signal ended the script, wait for daemons to leave the group. BusyBox's kill rejects --.
-pf_kill_group() {
-  for pf_delay in 02 05 1 1 2; do
-    [ "$pf_code" -lt 128 ] && kill -0 "-$1" 2>/dev/null || break
-    sleep "0.$pf_delay" 2>/dev/null || { sleep 1; break; }
-  done
-  if [ "$pf_code" -lt 128 ] && kill -0 "-$1" 2>/dev/null; then
-    pf_out=$(readlink /proc/$$/fd/1 2>/dev/null) pf_err=$(readlink /proc/$$/fd/2 2>/dev/null)
-    pf_lost=$(pf_end_background "$1" "$pf_out" "$pf_err")
-    [ -z "$pf_lost" ] || { pf_killed=" $pf_lost"; return; }
-  fi
-  kill -KILL "-$1" 2>/dev/null && pf_killed=' K'
+# A lost connection can make a script fail at its next write, before the control shell has seen it
+# running. Such a script is unfinished, so its group is killed. BusyBox's kill rejects --.
+pf_after_script() {
+  if [ "$pf_code" != 0 ] && kill -0 "-$2" && ! printf '\036%s ?\n' "$1"; then kill -KILL "-$2"; fi
+  pf_release_output "$2"
 }
 # Stdin arrives as base64. Find a working decoder on first use: some BusyBox builds have no base64,
 # and older macOS has no -d.
@@ -164,7 +159,7 @@ def boot_text(token: str, script: str = "") -> bytes:
     run = f"{{ {script}\n}} </dev/null 2>/dev/null\n" if script else ""
     begin = f"pf_read_clock; printf '\\036{token} S %s\\n' \"$pf_now\"\n"
     ready = f"printf '\\036{token} W %s\\n' \"$$$pf_printf\"; printf '\\036{token}\\n' >&2\n"
-    return (CLOCK + END_BACKGROUND + _BOOT + begin + run + ready).encode()
+    return (CLOCK + WAIT_FOR_READERS + RELEASE_OUTPUT + _BOOT + begin + run + ready).encode()
 
 
 def cleanup_text(paths: Iterable[str]) -> bytes:
@@ -193,10 +188,10 @@ def operation_text(
 ) -> bytes:
     """Return one complete command, including stdin, that runs ``script`` in a work shell.
 
-    Stdout carries the marker ``P pid clock``, the output, and ``E code``, followed by the letter of
-    ``pf_end_background`` if children were left; stderr ends with an empty marker. A ``short``
-    script runs in a subshell without its own process group, which halves the cost. Raises
-    :class:`TargetError` for an invalid variable.
+    Stdout carries the marker ``P pid clock``, the output, and ``E code``, followed by ``H`` if a
+    process still holds the output; stderr ends with an empty marker. The marker ``?`` only tests
+    the connection. A ``short`` script runs in a subshell without its own process group, which
+    halves the cost. Raises :class:`TargetError` for an invalid variable.
 
     If the command arrives after ``deadline``, the shell only prints the marker ``L clock``. It can
     then be started with :func:`start_text`.
@@ -210,7 +205,7 @@ def operation_text(
     It maps their hashes to their variables, and the returned command must then be sent.
 
     A command that ``is_follower`` does not start yet. The next one, which ``has_follower``, starts
-    it after its own end, if it has succeeded.
+    it after its own end, if it has succeeded and nothing holds its output.
     """
     variables = [assignment(MARK, op)]
     variables += [assignment(name, value) for name, value in (env or {}).items()]
@@ -251,7 +246,7 @@ def operation_text(
     if is_follower:
         return definitions + b"pf_follower() { " + text + b"; }\n"
     if has_follower:
-        text += b'; [ "$pf_code" != 0 ] || pf_follower'
+        text += b'; [ "$pf_code$pf_held" != 0 ] || pf_follower'
     if not deadline:
         return definitions + text + b"\n"
     return definitions + b"pf_request() { " + text + b"; }\n" + start_text(token, deadline)

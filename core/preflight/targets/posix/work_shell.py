@@ -76,7 +76,7 @@ class Operation:
         self.on_clock: Callable[[str], None] = ignore  # receives readings of the target's clock
         self.on_late: Callable[[], None] = ignore  # it missed its deadline, and has not started
         self.code: int | None = None
-        self.killed: set[str] = set()  # the letters of pf_end_background
+        self.is_output_held = False  # by a process that the script has left running
         self.has_printf = False
         self.started = asyncio.Event()
         self.ended = asyncio.Event()
@@ -112,7 +112,7 @@ class Operation:
             case ["R"]:
                 self.wants_data.set()
             case ["E", code, *flags] if code.isdigit():
-                self.killed = set(flags)
+                self.is_output_held = "H" in flags
                 self._code = int(code)
             case _:
                 pass

@@ -282,7 +282,9 @@ class Channel(asyncssh.SSHClientSession[bytes]):
             raise connection.lost_error(describe_error(exc)) from exc
         connection.confirm_login()
 
-    async def open_with_sudo(self, connection: Connection, become: Become, script: str) -> None:
+    async def open_with_sudo(
+        self, connection: Connection, become: Become, script: str, before: str = ""
+    ) -> None:
         """Like :meth:`open`, through sudo. Raises :class:`TargetError` if sudo refuses."""
         sudo, on_close = SudoHandshake(become, self._on_stderr), self._on_close
 
@@ -291,7 +293,7 @@ class Channel(asyncssh.SSHClientSession[bytes]):
             on_close()
 
         self._on_stderr, self._on_close = sudo.feed, close_both
-        await self.open(connection, sudo_command(sudo, script))
+        await self.open(connection, sudo_command(sudo, script, before))
         try:
             await sudo.authenticate(self.write)
         except BaseException as exc:
@@ -375,14 +377,15 @@ class Channel(asyncssh.SSHClientSession[bytes]):
         asyncio.get_running_loop().call_later(_LATE_OUTPUT_S, self.connection_lost, None)
 
 
-def sudo_command(sudo: SudoHandshake, script: str) -> str:
+def sudo_command(sudo: SudoHandshake, script: str, before: str = "") -> str:
     """Return the command for the login shell that runs ``script`` through sudo.
 
     The script starts in the C locale, which it can leave with :data:`RESTORE_LOCALE`.
+    The ``sh`` command ``before`` runs first, as the login account.
     """
     # Not through env: that of uutils 0.0.30 takes sudo's -S for its own option.
     launch = 'set -- "$@" sh ${LC_ALL+"$LC_ALL"}; export LC_ALL=C; exec "$@"'
-    launcher = ["/bin/sh", "-c", launch, "sh"]
+    launcher = ["/bin/sh", "-c", f"{before}; {launch}" if before else launch, "sh"]
     return f"exec {shlex.join([*launcher, *sudo.argv('/bin/sh', script, use_cache=False)])}"
 
 

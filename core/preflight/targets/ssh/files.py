@@ -145,7 +145,7 @@ class Files:
         self._shell.temporary_paths.add(temporary)
         try:
             on_kill = current_meter().report_kill
-            code = await self._shell.run(command, out.feed, err.feed, on_kill, None, feeder, checks)
+            code = await self._shell.run(command, out.feed, err.feed, on_kill, feeder, checks)
         except TargetUnreachable as exc:
             if feeder.is_complete:
                 await feeder.lease.wait_until_expired()

@@ -173,7 +173,6 @@ class PosixSession:
     ) -> ExecResult:
         """Run ``script`` with ``sh``; see :meth:`Machine.exec`."""
         pool, files = await self._pool(become), await self._files_for(become)
-        killed: set[str] = set()  # the letters of pf_end_background
         exports, env = hold_back(env)
         script = exports + script
         async with AsyncExitStack() as stack:
@@ -187,15 +186,13 @@ class PosixSession:
             out = stack.enter_context(closing(LiveLines("out", on_line, keep_bytes)))
             async with pool.borrow() as shell:
                 code = await shell.run(
-                    command, out.feed, err.feed, on_kill, killed.update, next_checks=next_checks
+                    command, out.feed, err.feed, on_kill, next_checks=next_checks
                 )
         return ExecResult(
             stdout=out.captured,
             stderr=err.captured,
             exit_code=code,
             truncated=out.truncated or err.truncated,
-            killed_children="K" in killed,
-            killed_waiting_shell="W" in killed,
         )
 
     async def put_file(

@@ -44,6 +44,7 @@ from preflight.system.cancellation import (
     wait_unless,
 )
 from preflight.system.processes import KILL_S, TERM_S
+from preflight.targets.posix.background import SHARE_OUTPUT
 from preflight.targets.posix.kill import (
     KillResult,
     control_program,
@@ -116,7 +117,7 @@ class _Work(msgspec.Struct, frozen=True):
 
 
 class _WorkState(Enum):
-    DOWN = auto()  # never started, exited, disconnected, or written to between commands
+    DOWN = auto()  # never started, exited, disconnected, or a background process has its output
     OUTDATED = auto()  # it runs under sudo, and the accounts may have changed since it started
     READY = auto()
 
@@ -243,7 +244,6 @@ class RemoteShell:
         on_stdout: Callable[[bytes], None],
         on_stderr: Callable[[bytes], None],
         on_kill: OnKill | None = None,
-        on_children_killed: Callable[[set[str]], None] | None = None,
         feeder: ShellFeeder | None = None,
         next_checks: NextChecks | None = None,
     ) -> int:
@@ -268,8 +268,6 @@ class RemoteShell:
         operation = request.operation
         if operation.code is None:  # the inquiry takes seconds, and needs no work shell
             raise await self._lost_command_error(request)
-        if operation.killed and on_children_killed is not None:
-            on_children_killed(operation.killed)
         return operation.code
 
     async def run_cleanup(self, command: Command, *, within_s: float) -> Operation | None:
@@ -386,13 +384,22 @@ class RemoteShell:
     def _release(self, request: _Request, next_checks: NextChecks | None) -> None:
         """Leave the work shell to the request's follower, or to the next command."""
         code = request.operation.code
-        if next_checks and request.follower and code == 0:
+        if request.operation.is_output_held:
+            self._retire_work()
+        elif next_checks and request.follower and code == 0:
             self._leftover = request.follower
             next_checks.fetch = partial(self._answer_of, request.follower)
         else:
             self._work.detach(request.operation)
         if request.feeder and code not in request.command.codes_after_data:
             self._work.close()  # the shell exits, since data may be left in its input
+
+    def _retire_work(self) -> None:
+        """Leave the shell's output to a background process, which must not reach later commands."""
+        self._work.shell.detach()
+        self._work.shell.usable = False
+        if not self.temporary_paths:  # the shell's exit would remove those of a running upload
+            self._work.close()
 
     def _transfer_error(self) -> TargetUnreachable:
         connection = self._work.connection
@@ -768,6 +775,8 @@ async def _open_shell(
     if become is None:
         await channel.open(connection, "exec /bin/sh", partial(channel.write, program))
     else:
-        await channel.open_with_sudo(connection, become, f"{RESTORE_LOCALE}; exec /bin/sh")
+        shares_output = isinstance(shell, WorkShell) and become.user != "root"
+        before = SHARE_OUTPUT if shares_output else ""
+        await channel.open_with_sudo(connection, become, f"{RESTORE_LOCALE}; exec /bin/sh", before)
         channel.write(program)
     return channel

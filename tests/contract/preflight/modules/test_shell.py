@@ -231,17 +231,6 @@ async def test_unless_guards_a_script(bench: Workbench) -> None:
     await bench.converge("shell", script='touch "$1"', args=[made], unless=["test", "-e", made])
 
 
-async def test_warns_when_a_background_child_is_killed(bench: Workbench) -> None:
-    await bench.apply("shell", script="true & wait")
-    assert bench.lines == []
-    warnings = []
-    bench.change_context(on_warning=warnings.append)
-    await bench.apply("shell", script="perl -e 'sleep 100' &")
-    await bench.apply("shell", script="(sleep 100; echo late) &")
-    assert [warning.is_advisory for warning in warnings] == [False, True]
-    assert "PROGRAM >LOG 2>&1 &" in warnings[0].text
-
-
 async def test_advice_for_a_home_suits_a_become_user(bench: Workbench) -> None:
     with pytest.raises(ModuleError, match="or the full path for a become user"):
         await bench.check("shell", cmd="true", creates="$HOME/once")

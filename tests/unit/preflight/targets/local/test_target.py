@@ -19,7 +19,7 @@ from preflight.targets.local.target import LocalTarget
 from tests.support.fake_plugin import is_alive
 from tests.support.loop import in_loop
 from tests.support.memory import peak_kib, reset_peak_kib
-from tests.support.processes import kill_and_wait, start_daemon, until_exists, wait_for_exit
+from tests.support.processes import kill_and_wait, start_daemon, until_exists
 from tests.support.waiting import TIMEOUT_S, default_timeout, yield_to_loop
 
 pytestmark = pytest.mark.tier("ci")
@@ -50,7 +50,8 @@ async def test_grandchild_holding_the_pipes_does_not_block() -> None:
     async with default_timeout():
         result = await LocalTarget("box").exec("sleep 60 & echo $!")
     assert result.exit_code == 0
-    await wait_for_exit(int(result.text))
+    assert is_alive(int(result.text))
+    kill_and_wait(int(result.text))
 
 
 @in_loop

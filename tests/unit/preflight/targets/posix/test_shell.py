@@ -6,6 +6,7 @@ import random
 import re
 import shutil
 import subprocess
+import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 from secrets import token_hex
@@ -24,6 +25,7 @@ from preflight.targets.posix.shell import (
     start_text,
 )
 from tests.support.proc_tree import SHELLS
+from tests.support.processes import kill_and_wait, sleepers, unique_duration
 from tests.support.waiting import TIMEOUT_S
 
 pytestmark = pytest.mark.tier("ci")
@@ -63,7 +65,7 @@ def run(
         stderr, _, err = err.partition(mark + b"\n")
         body, count = re.subn(mark + rb" P [0-9]+ [0-9.]+\n", b"", body)
         assert count == 1
-        results.append((int(code.removesuffix(b" -")), body, stderr))
+        results.append((int(code), body, stderr))
     assert (out, err) == (b"", b"")
     return results
 
@@ -127,9 +129,23 @@ def test_short_script_leaves_no_state(shell: list[str]) -> None:
 
 
 @pytest.mark.tier("full", "bash")
+@pytest.mark.parametrize("has_proc", [True, False])
 @pytest.mark.parametrize("shell", SHELLS)
-def test_leftover_sleep_is_killed_without_a_loss(shell: list[str]) -> None:
-    assert run(shell, "sleep 30 & sleep 30 & echo on", repeat=2) == [(0, b"on\n", b"")] * 2
+def test_leftover_process_is_reported_and_kept(shell: list[str], has_proc: bool) -> None:
+    seconds = unique_duration()
+    text = boot_text("boot") + operation_text("own", OP, f"sleep {seconds} &")
+    if not has_proc:
+        text = text.replace(b"/proc/", b"/missing/")
+    with tempfile.TemporaryFile() as output:  # the end of a pipe would wait for the process
+        try:
+            subprocess.run(
+                shell, input=text, stdout=output, stderr=output, timeout=TIMEOUT_S, check=True
+            )
+            assert sleepers(seconds)
+        finally:
+            kill_and_wait(*sleepers(seconds))
+        output.seek(0)
+        assert b"\x1eown E 0 H\n" in output.read()
 
 
 @pytest.mark.parametrize("shell", SHELLS)
