@@ -254,8 +254,8 @@ class TaskInputs:
 
         A pattern with a template does not count: it may differ by item, or depend on a result.
         """
-        folder = self.module.sources.folder
-        written = texts_in(self.spec.params.get(folder.exclude_param)) if folder else []
+        source = self.module.sources.folder
+        written = texts_in(self.spec.params.get(source.exclude_param)) if source else []
         patterns = [text for text in written if not has_template(text)]
         return self.names_without(patterns, folder) if patterns else None
 
