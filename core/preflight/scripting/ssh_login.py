@@ -18,6 +18,7 @@ OBSTACLES = {
     "ssh_sftp": "sshd would restrict it to SFTP",
     "ssh_locked": "sshd has 'UsePAM no', and would refuse the locked account even with a key",
     "ssh_password": "it would have neither a password nor an SSH key that sshd accepts",
+    "ssh_methods": "sshd's AuthenticationMethods would ask for a password, which it cannot use",
 }
 
 # ssh_obstacle prints a key of OBSTACLES if sshd certainly refuses $login. Its argument is the first
@@ -51,8 +52,12 @@ ssh_obstacle() (
   elif sshd_setting forcecommand | grep -Eq '^internal-sftp|/sftp-server'; then echo ssh_sftp
   elif [ "$1" = "!" ] && [ "$(sshd_setting usepam)" = no ]; then echo ssh_locked
   elif ! may_use_key && ! may_use_password "$1"; then echo ssh_password
+  elif needs_password && ! may_use_password "$1"; then echo ssh_methods
   fi
 )
+needs_password() { # it is a part of every alternative
+  sshd_setting authenticationmethods | grep -Eq '^([^ ]*password[^ ]*( |$))+$'
+}
 may_use_password() {
   case $1 in "!"|"*") return 1 ;; esac
   [ "$permitted" = yes ] || return 1
@@ -60,12 +65,16 @@ may_use_password() {
 }
 may_use_key() {
   [ "$(sshd_setting pubkeyauthentication)" != no ] || return 1
-  [ -z "$has_key" ] || return 0
   [ "$(sshd_setting authorizedkeyscommand)" = none ] || return 0
   [ "$(sshd_setting trustedusercakeys)" = none ] || return 0
   for file in $(sshd_setting authorizedkeysfile); do
-    case $file in /*|*%*) return 0 ;; esac
-    [ ! -s "$(getent passwd "$login" | cut -d: -f6)/$file" ] || return 0
+    case $file in *%u*) file=${file%%"%u"*}$login${file#*"%u"} ;; esac
+    case $file in
+      *%*) return 0 ;;
+      /*) ;;
+      *) [ -z "$has_key" ] || return 0; file=$(getent passwd "$login" | cut -d: -f6)/$file ;;
+    esac
+    [ ! -s "$file" ] || return 0
   done
   return 1
 }
