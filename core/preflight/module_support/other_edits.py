@@ -69,7 +69,7 @@ def other_args(path: str, ctx: TaskContext) -> list[Args]:
 async def erased_block(
     path: str, args: Args, in_file: str | None, ctx: TaskContext
 ) -> list[NamedWarning]:
-    """Refuse to replace another task's block that has the same marker only by default.
+    """Refuse to replace or remove another task's block that has the same marker only by default.
 
     ``in_file`` is the text that the file has between the markers, if it has them.
     """
@@ -78,7 +78,8 @@ async def erased_block(
     earlier, later = _until_removal(reversed(earlier)), _until_removal(later)
     # In a dry run, the earlier blocks have not reached the file.
     is_pending = any(reaches(touch, path_resource(path)) for touch in ctx.unapplied)
-    for items, is_certain in ((earlier, is_pending), (later, False)):
+    # Within one playbook, a removal frees the marker on purpose.
+    for items, is_certain in () if is_absent(args) else ((earlier, is_pending), (later, False)):
         for spec, other, is_alternative in items:
             theirs = normal_block(_text(other))
             is_rival = _shares_marker(args, other) and not spec.builtin_action and theirs != block

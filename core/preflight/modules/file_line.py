@@ -281,7 +281,7 @@ class FileLineModule(FileEditor[FileLineParams]):
     async def finish_check(self, args: Args, result: CheckResult, ctx: TaskContext) -> CheckResult:
         state = cast("EditedFile[FileLineParams]", result.state)
         edit = _edit_in_playbook(state.params, state.file, ctx)
-        is_own_block = edit.block and not edit.absent and ctx.builtin_inputs is None
+        is_own_block = edit.block and ctx.builtin_inputs is None
         if is_own_block and has_default_marker(args):
             in_file = edit.block_in(text_of(state.file.content or b""))
             for warning in await erased_block(state.params.path, args, in_file, ctx):

@@ -61,6 +61,14 @@ def test_block_of_another_playbook_is_kept_and_the_advice_works(site, text):
     assert blocks(site) == [*first, "sounds"]
 
 
+def test_removal_keeps_the_block_of_another_playbook(site):
+    apply(site, "films.yml", block(site, "films"))
+    assert NAME in apply(site, "tidy.yml", block(site, "printer", ensure="absent"), code=1)
+    assert blocks(site) == ["films"]
+    apply(site, "tidy.yml", block(site, "films", ensure="absent"))
+    assert blocks(site) == []
+
+
 def test_worker_process_knows_the_other_playbook(site):
     site.targets("a", "b")
     apply(site, "films.yml", block(site, "films"))
