@@ -423,7 +423,7 @@ def _warning_for_bundle_without_commit(
         is_comparable = note.project == own.project and own.variant in ("", note.variant)
         if is_comparable and note.files_at > own.files_at:
             return Warn.NEWER_COMMIT.saying(
-                f"{note.user or 'somebody'} has applied {note.playbook} from a bundle that was "
+                f"{note.user or 'somebody'} has applied {note.playbook}, which was "
                 f"staged after this one: stage a new bundle, {_GO_BACK}"
             )
     return None

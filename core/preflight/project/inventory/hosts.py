@@ -35,7 +35,7 @@ MAC_NAME = lazy_pattern(r"mac([ _-]?address)?", re.IGNORECASE)
 """The names of a column or variable that holds a host's MAC address."""
 OUT_OF_SERVICE = "out_of_service"
 """The field, column or variable with the reason why runs leave a host out."""
-_NO_REASON = ("n", "-", "n/a", "none")
+_NO_REASON = ("n", "-", "n/a", "none", "in service")
 
 _Port = Annotated[int, Meta(ge=1, le=65535, description="a port from 1 to 65535")]
 

@@ -18,6 +18,7 @@ REASONS = {
     "2027-03-01": "2027-03-01",
     **dict.fromkeys(["true", "yes", "x", "WAHR"], "no reason given"),
     **dict.fromkeys(["", "false", "False", "no", "0", "FALSCH", "nein", "N", "n/a", "None"], ""),
+    "In service": "",
 }
 
 
