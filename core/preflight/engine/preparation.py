@@ -301,10 +301,8 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         if self.vault.names:
             from preflight.validation.readable_secrets import world_readable_warnings
-            from preflight.validation.unquoted_secrets import unquoted_secrets
 
             warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
-            warnings += unquoted_secrets(self.plans, self.vault.names, self.playbook)
         warnings += copied_templates(self.playbook, self.plans)
         if any(task.action for task in self.playbook.tasks):
             from preflight.validation.action_paths import unexpanded_paths

@@ -6,12 +6,11 @@ follow Ansible's rule. Other templates cannot, because they must keep the bytes 
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import partial, wraps
 from itertools import chain, islice
-from typing import NamedTuple, cast
+from typing import cast
 
 from jinja2 import Environment, TemplateSyntaxError, pass_context
 from jinja2.nodes import EvalContext
@@ -29,16 +28,6 @@ _TEXT_FILTERS = (  # these convert their input to text
     *("regex_search", "title", "trim", "upper", "wordcount"),
 )
 _TRUE_WORDS = ("true", "yes", "on", "1")
-_LONE_ESCAPE = re.compile(r"(\\r\\n|\\n)+|(\\t)+")
-_REGEX_CALLS = ("regex_replace", "regex_search", "regex_findall", "match", "regex", "search")
-
-
-class _String(NamedTuple):
-    """A string in a template, with its quotes. ``call`` names what it is an argument of."""
-
-    start: int
-    quoted: str
-    call: str
 
 
 def adapt(filters: _Table, tests: _Table) -> None:
@@ -86,32 +75,14 @@ def with_literal_backslashes(text: str) -> str:
 
     Ansible takes those literally, but not the ones in a tag such as ``{% set %}``.
     """
-    for start, string, _ in reversed(list(_strings_with_backslashes(text))):
+    for start, string in reversed(list(_strings_with_backslashes(text))):
         text = text[:start] + repr(string[1:-1]) + text[start + len(string) :]
     return text
 
 
-def has_doubled_backslashes(text: str) -> bool:
-    """Return whether a string in ``{{ }}`` has each backslash twice, as if they were escapes."""
-    strings = _strings_with_backslashes(text)
-    return any("\\" not in each.quoted.replace("\\\\", "") for each in strings)
-
-
-def lone_escape(text: str) -> str | None:
-    """Return the first string in ``{{ }}`` that looks like only a newline or a tab.
-
-    A regular expression reads such an escape itself, so it does not count there.
-    """
-    strings = (each for each in _strings_with_backslashes(text) if each.call not in _REGEX_CALLS)
-    return next(
-        (each.quoted for each in strings if _LONE_ESCAPE.fullmatch(each.quoted[1:-1])), None
-    )
-
-
-def _strings_with_backslashes(text: str) -> Iterator[_String]:
-    """Yield those of ``{{ }}``."""
+def _strings_with_backslashes(text: str) -> Iterator[tuple[int, str]]:
+    """Yield the start and the quoted text of each such string in ``{{ }}``."""
     end, in_expression = 0, False
-    previous, open_calls = "", list[str]()
     with suppress(TemplateSyntaxError):  # reported where the variable is used
         for _, kind, token in Environment().lex(text):
             start = text.find(token, end)
@@ -120,12 +91,7 @@ def _strings_with_backslashes(text: str) -> Iterator[_String]:
             if kind in ("variable_begin", "variable_end"):
                 in_expression = kind == "variable_begin"
             if in_expression and kind == "string" and "\\" in token:
-                yield _String(start, token, open_calls[-1] if open_calls else "")
-            elif (kind, token) == ("operator", "("):
-                open_calls.append(previous)
-            elif (kind, token) == ("operator", ")"):
-                del open_calls[-1:]
-            previous = token.strip() or previous
+                yield start, token
             end = start + len(token)
 
 

@@ -51,8 +51,8 @@ def always_true(
     """Warn about each constant operand of a condition. ``names`` are the loop variables."""
     for node in _operands(condition, names):
         for message in _constant_operand(node, results):
-            is_guard = _only_guards(node, Text(condition, names, condition=True))
-            yield Warn.CONSTANT_CONDITION.saying(message, is_advisory=is_guard)
+            if not _only_guards(node, Text(condition, names, condition=True)):
+                yield Warn.CONSTANT_CONDITION.saying(message)
 
 
 def _only_guards(node: nodes.Node, condition: Text) -> bool:

@@ -168,37 +168,41 @@ def _step_warnings(
 def secrets_as_text(texts: Iterable[Text], names: Collection[str]) -> Iterator[NamedWarning]:
     """Warn about secret references inside longer text, as in ``password=secret:db``.
 
-    Comments do not count. Text such as ``client_secret: db`` only resembles a reference, and
-    ``echo "using secret:db"`` may just mention one.
+    Comments do not count. Nor do ``client_secret: db``, which only resembles a reference, and
+    ``echo "using secret:db"``, which may just mention one.
     """
     if not (texts := [text for text in texts if REFERENCE in text.text.lower()]):
         return
     longest_first = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
     pattern = re.compile(rf"{REFERENCE}\s*({longest_first})(?![\w.-])", re.IGNORECASE)
-    is_reference: dict[str, bool] = {}
-    for text in texts:
-        for match in pattern.finditer(_COMMENT.sub("", text.text)):
-            reference = REFERENCE + match[1]
-            if text.file or text.text != reference:
-                before = match.string[: match.start()].rpartition("\n")[2]
-                is_value = not (re.search(r"[\w-]\Z", before) or _IN_MESSAGE.fullmatch(before))
-                is_certain = match[0] == text.text or (match[0] == reference and is_value)
-                is_reference[match[1]] = is_reference.get(match[1]) or is_certain
-    for name, is_certain in is_reference.items():
+    found = (
+        match[1]
+        for text in texts
+        for match in pattern.finditer(_COMMENT.sub("", text.text))
+        if _is_reference(match, text)
+    )
+    for name in dict.fromkeys(found):
         hint = f"write {{{{ secret('{name}') }}}}"
         yield Warn.SECRET_AS_TEXT.saying(
-            f"secret:{name} is literal text unless it is the whole value: {hint}",
-            is_advisory=not is_certain,
+            f"secret:{name} is literal text unless it is the whole value: {hint}"
         )
+
+
+def _is_reference(match: re.Match[str], text: Text) -> bool:
+    is_exact = match[0] == REFERENCE + match[1]
+    if match[0] == text.text:
+        return text.file or not is_exact
+    before = match.string[: match.start()].rpartition("\n")[2]
+    return is_exact and not (re.search(r"[\w-]\Z", before) or _IN_MESSAGE.fullmatch(before))
 
 
 def _lost_backslashes(value: object) -> Iterator[NamedWarning]:
     """Warn about the first Windows path whose backslashes YAML treated as escapes."""
-    paths = list(filter(_LOST_BACKSLASH.search, texts_in(value)))
-    if paths:
-        path = min(paths, key=_may_be_table)
-        message = f"{path!r} has lost its backslashes: {BACKSLASH_HINT}"
-        yield Warn.LOST_BACKSLASHES.saying(message, is_advisory=_may_be_table(path))
+    for path in filter(_LOST_BACKSLASH.search, texts_in(value)):
+        if not _may_be_table(path):
+            message = f"{path!r} has lost its backslashes: {BACKSLASH_HINT}"
+            yield Warn.LOST_BACKSLASHES.saying(message)
+            return
 
 
 def _may_be_table(text: str) -> bool:

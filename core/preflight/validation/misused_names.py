@@ -39,7 +39,6 @@ from preflight.project.playbook.roles import every_value
 from preflight.project.playbook.task_texts import Text
 from preflight.project.playbook.used_vars import mentioned_names
 from preflight.project.variables import OVERRIDE_FORMS, value_at
-from preflight.templating.scope import LOOP_NAMES
 from preflight.templating.template import has_template, mentioned_vars
 from preflight.validation.ansible_become import is_become_variable
 from preflight.validation.every_text import in_every_text
@@ -230,7 +229,6 @@ def hidden_vars(
 
     A variable of the playbook itself counts only if nothing else uses it.
     """
-    yield from _hidden_by_loops(playbook, plans, reads)
     from_flags = _names_of(overrides)
     for action in actions_of(playbook.tasks):
         if any(not _is_own_action(outer) for outer in action.actions):
@@ -269,21 +267,6 @@ def hidden_vars(
                     or reads.reads_variable(name, affected[0].vars),
                 )
             )
-
-
-def _hidden_by_loops(
-    playbook: Playbook, plans: Sequence[TargetPlan], reads: TaskReads
-) -> Iterator[NamedWarning]:
-    """Warn where a loop reads its own ``item`` or ``index``, and a variable has that name."""
-    for name in (name for name in LOOP_NAMES if any(name in plan.vars for plan in plans)):
-        for task in playbook.tasks:
-            if name not in task.item_names or not all(map(_is_own_action, task.actions)):
-                continue
-            texts = [text for text in reads.texts(task) if text.names and text.text != task.name]
-            without_loop = mentioned_names({}, (text._replace(names=()) for text in texts)) or set()
-            if name in without_loop.difference(mentioned_names({}, texts) or ()):
-                message = f"the loop's {name} hides your variable: to read yours, write vars.{name}"
-                yield task.warning(Warn.HIDDEN_VARIABLE.saying(message, is_advisory=True))
 
 
 def _host_with_variable(project: Project, plans: Sequence[TargetPlan], name: str) -> Host | None:

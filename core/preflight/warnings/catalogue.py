@@ -71,7 +71,7 @@ class Warn(WarningName):
     """
 
     MISREAD_VALUE = Declared("misread_value", Default.ERROR, Topic.PROJECT)
-    r"""A task gets a wrong result from a value that does not mean what it appears to mean:
+    """A task gets a wrong result from a value that does not mean what it appears to mean:
 
     - In `colour: #ff0000`, the `#` starts a YAML comment, so the value is empty, and the task
       prints it.
@@ -83,10 +83,6 @@ class Warn(WarningName):
 
     Curly quotes around a value become part of the value, and only cause a warning. To keep them
     without a warning, add straight quotes around them.
-
-    In a role's `defaults/` or `vars/`, [a backslash inside `{{ }}` is an ordinary
-    character](actions.md#what-a-roles-mainyml-can-contain), so `'C:\\temp'` and `join('\n')` cause
-    a warning too.
     """
 
     TEMPLATE_NOT_RENDERED = Declared("template_not_rendered", Default.ERROR, Topic.PROJECT)
@@ -158,7 +154,6 @@ class Warn(WarningName):
     These cases only cause a warning:
 
     - An input's default hides any other variable of the same name.
-    - A loop's `item` or `index` hides your variable of that name.
     - A spreadsheet's column or another variable of the inventory is not used, and its name is a
       [typo](#unused_override) of one that is, such as `Volume` or `volmue` for `volume`.
     - A playbook's `vars` hide a host's own value. Move such defaults to `preflight.yml`.
@@ -308,8 +303,8 @@ class Warn(WarningName):
     `$env:NAME` in PowerShell.
 
     The filter `quote` works too, but the task fails if you put quotation marks around its result.
-    If the secret's current value has no such character, an unquoted secret only gets a warning.
-    preflight does not examine scripts in `args` or in files.
+    preflight judges only the secret's current value and the script's own shell. It does not examine
+    scripts in `args` or in files, or what a second shell does, as in `ssh HOST 'COMMAND'`.
     """
 
     WRONG_RECIPIENTS = Declared("wrong_recipients", Default.WARN, Topic.SECRETS)

@@ -26,13 +26,11 @@ def test_variables_are_read_outside_the_scope_of_the_builtin_names(tmp_path):
         says("<{{ item }}{{ film }}{{ vars.index }}>", for_each=["x"], loop_var="film"),
     )
     assert (code, "<abcd>" in output, "<axb>" in output) == (0, True, True)
-    assert "hidden_variable" not in output
 
 
-def test_loop_wins_with_a_warning(tmp_path):
+def test_loop_wins_over_a_variable(tmp_path):
     code, output = apply(tmp_path, {"index": "b"}, says("<{{ index }}>", for_each=["x"]))
     assert (code, "<0>" in output) == (0, True)
-    assert "write vars.index [hidden_variable]" in output
 
 
 @pytest.mark.parametrize(

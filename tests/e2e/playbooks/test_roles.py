@@ -278,35 +278,11 @@ def test_backslashes_keep_their_meaning_outside_roles(site):
     assert site.read("out") == r"C:\temp"
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier(
-    "ci",
-    '{% set path = "C:\\\\\\\\temp" %}{{ path }}-False',
-    '{{ "C:\\\\\\\\temp\\\\\\\\new" }}-True',
-    '{{ "a" | regex_replace("\\\\n", "\\\\t") }}{% set end = "\\\\n" %}-False',
-)
-@pytest.mark.parametrize(
-    ("value", "is_misread"),
-    [
-        (r"""{{ "C:\\temp\\new" }}""", True),
-        (r"""{{ "C:\temp" }} {{ "ab" | regex_replace("(a)", "\\1") }}""", True),
-        (r"""{{ ["a", "b"] | join("\n") }}""", True),
-        (r"""{{ "a" | regex_replace("a", "b") ~ "\t" }}""", True),
-        (r"""{{ "a" ~ "\r\n" }}""", True),
-        (r"""{{ "a" | regex_replace("\n", "\t") }}{% set end = "\n" %}""", False),
-        (r"""{{ "C:\temp" ~ "\new" ~ "D:\n" }}""", False),
-        (r"""{{ "C:\temp" }}""", False),
-        (r"""{{ "\\nas\films" }}""", False),
-        (r"""\\{{ "server" }}""", False),
-        (r"""{% set path = "C:\\temp" %}{{ path }}""", False),
-    ],
-)
-def test_backslashes_written_for_0_7_0_are_named_and_still_apply(site, value, is_misread):
+def test_backslashes_of_a_role_are_literal_only_in_an_expression(site):
+    value = r"""{% set path = "C:\\temp" %}{{ path }} {{ ["a", "b"] | join("\n") }}"""
     role(site, writes(site, "{{ paths[0] }}"), vars=f"paths:\n  - '{value}'")
-    for output in (site.run("validate", "site.yml"), site.apply()):
-        assert ("vars/main.yml:2" in output and "[misread_value]" in output) == is_misread
-    move_to_actions(site)
     apply_strictly(site)
+    assert site.read("out") == r"C:\temp a\nb"
 
 
 def test_newline_in_double_quotes_of_yaml_is_a_newline(site):

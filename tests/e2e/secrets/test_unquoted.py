@@ -1,4 +1,4 @@
-"""A secret in a script without ``quote`` gets a warning, and is refused if it would break."""
+"""A script is refused if its shell would change a secret."""
 
 import json
 import subprocess
@@ -10,56 +10,16 @@ from preflight.scripting.quoting import occurrences, survives
 from tests.support.command import preflight
 
 PROJECT = "inventory: {hosts: [{name: a, transport: local}]}\n"
-SECRET = "--secret-var=pw=Tq7$wLm29xKp"
 VARS = {
     "login": {"user": "me", "word": "{{ pw }}"},
-    "safe": "-p {{ pw | quote }}",
     "field": "{{ (pw | from_json).a }}",
-    "safe_field": "{{ field | quote }}",
 }
 
 
-def echo(text, **keys):
-    return {"shell": {"script": f"echo {text}"}, **keys}
-
-
-def run(folder, command, tasks, settings="", secret=SECRET):
+def run(folder, command, tasks, settings, secret):
     (folder / "preflight.yml").write_text(PROJECT + settings)
     (folder / "p.yml").write_text(json.dumps({"targets": "all", "vars": VARS, "tasks": tasks}))
     return preflight(folder, command, "p.yml", secret)
-
-
-@pytest.mark.parametrize(
-    ("task", "warns"),
-    [
-        (echo('"{{ pw }}"'), True),
-        (echo("{{ login.word | upper }}"), True),
-        (echo("{{ login | to_json }}"), True),
-        (echo("{{ pw ~ 'x' | quote }}"), True),
-        (echo("{{ first.stdout }} {{ safe }} {{ pw }}"), True),
-        (echo("{{ field }}"), True),
-        (echo("{{ item }}", for_each=["a", "{{ pw }}"]), True),
-        ({"powershell": {"script": "'{{ pw }}'"}}, True),
-        ({"powershell": {"script": "1", "check_script": "f {{ pw }}"}}, True),
-        ({"uses": "own/say", "with": {"text": "{{ pw }}"}}, True),
-        ({"uses": "own/say", "with": {"text": "{{ safe }}"}}, False),
-        (echo("{{ login.user }} {{ 1 if pw else 0 }} {{ [pw] | map('quote') | join }}"), False),
-        (echo("{{ first.stdout }} {{ safe_field }} {{ pw | quote('powershell') }}"), False),
-        (echo("{{ pw }}", when="login.user == 'you'"), False),
-        ({"shell": {"script": "{{ pw }}"}}, False),
-        ({"shell": {"script": "cat <<'END'\n{{ pw }}\nEND"}}, False),
-        ({"shell": {"script": 'echo {{ 1 }} "$A"', "env": {"A": "{{ pw }}"}}}, False),
-    ],
-)
-def test_only_an_unquoted_secret_warns(tmp_path, task, warns):
-    action = tmp_path / "actions/own/say/action.yml"
-    action.parent.mkdir(parents=True)
-    action.write_text(
-        json.dumps({"name": "own/say", "inputs": {"text": {}}, "tasks": [echo("{{ text }}")]})
-    )
-    done = run(tmp_path, "validate", [echo("1", register="first"), task])
-    assert done.code == 0, done
-    assert (done.out + done.err).count("[unquoted_secret]") == warns
 
 
 def use(script, value, folder, command="apply", settings=""):
@@ -108,10 +68,10 @@ def test_script_in_another_language_is_not_judged_as_sh(tmp_path):
     ("value", "settings", "got"),
     [("Plain-27", "", "Plain-27"), ("Tq7$wLm29", "warnings: {unquoted_secret: warn}", "Tq7")],
 )
-def test_plain_word_or_a_lower_level_only_warns(tmp_path, value, settings, got):
+def test_plain_word_runs_and_a_lower_level_only_warns(tmp_path, value, settings, got):
     done = use("printf %s {{ pw }} >got", value, tmp_path, settings=settings)
     assert (done.code, (tmp_path / "got").read_text()) == (0, got)
-    assert "[unquoted_secret]" in done.out + done.err
+    assert ("[unquoted_secret]" in done.out + done.err) == (got != value)
 
 
 @pytest.mark.parametrize("value", ["a b", "a$b", "ab$", "a'b", 'a"b', "a\\b", "a\\\\b", "a!b"])

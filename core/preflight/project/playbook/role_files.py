@@ -7,7 +7,7 @@ is left out with the warning ``vars_file_ignored``, which is an error by default
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from pathlib import Path
 
 import yaml
@@ -52,23 +52,6 @@ class _RoleBuilder(_ActionBuilder):
         return value
 
 
-def _backslash_warnings(source: Source) -> Iterator[NamedWarning]:
-    """Release 0.7.0 read the backslashes of a role's variables as escapes."""
-    for node, path in source.scalars():
-        if node.tag != "!unsafe" and "\\" in node.value.partition("{{")[2]:
-            from preflight.templating import like_ansible  # slow
-
-            if like_ansible.has_doubled_backslashes(node.value):
-                cause = r"inside {{ }}, \\ stays two backslashes, as in Ansible"
-                problem = source.problem(f"{cause}: if you mean one, write it once", path)
-                yield Warn.MISREAD_VALUE.about(problem, is_advisory=True)
-            if escape := like_ansible.lone_escape(node.value):
-                cause = "inside {{ }}, " + escape + " keeps its backslash, as in Ansible"
-                fix = "for a newline or a tab, write the whole value in YAML's double quotes"
-                problem = source.problem(f"{cause}: {fix}", path)
-                yield Warn.MISREAD_VALUE.about(problem, is_advisory=True)
-
-
 class RoleFiles:
     """Reads the variables of actions, and collects the ``sources`` and the ``warnings``."""
 
@@ -100,9 +83,6 @@ class RoleFiles:
         if folder.name == "defaults":
             self.default_sources += files.sources
         self.warnings += files.warnings
-        if builder is _RoleBuilder:
-            for source in files.sources:
-                self.warnings += _backslash_warnings(source)
         for problem in files.problems:
             problem.message = f"the action gets no variables from this file: {problem.message}"
             self.warnings.append(Warn.VARS_FILE_IGNORED.about(problem))
