@@ -265,7 +265,7 @@ class FileEditor(StateModule[P, EditedFile[P]]):
         return state.write.diff(*state.content_changes)
 
     def warnings(
-        self, _params: P, state: EditedFile[P], _diff: Diff, ctx: TaskContext
+        self, _params: P, state: EditedFile[P], _diff: Diff, ctx: TaskContext, /
     ) -> Sequence[NamedWarning]:
         write, content = state.write, state.edited.content
         warnings = [*write.warnings(ctx), *state.edited.warnings]
@@ -320,7 +320,7 @@ class FileEditor(StateModule[P, EditedFile[P]]):
         return shown + changes[len(shown) :]
 
     async def change(
-        self, _params: P, state: EditedFile[P], _diff: Diff, ctx: TaskContext
+        self, _params: P, state: EditedFile[P], _diff: Diff, ctx: TaskContext, /
     ) -> Applied[EditedFile[P]]:
         content = content_of(state.edited.content)
         write = replace(state.write, content=state.write.content and content)
@@ -379,7 +379,7 @@ class _Draft(FileEditor[P]):
         return EditedFile(self._editor, params, self._original.path, self._file, ctx)
 
     async def change(
-        self, _params: P, state: EditedFile[P], _diff: Diff, _ctx: TaskContext
+        self, _params: P, state: EditedFile[P], _diff: Diff, _ctx: TaskContext, /
     ) -> Applied[EditedFile[P]]:
         self._last_edit = state
         self._file = replace(self._file, content=state.edited.content)
