@@ -111,6 +111,7 @@ BEST_SECTIONS = {
 
 
 CITED_TOPICS = {
+    "kept back": "Upgrade packages that are kept back",
     "account in use": "Remove or change an account that is in use",
     "ansible": "Migrate from Ansible",
     "antivirus": "Antivirus software and Microsoft Defender",

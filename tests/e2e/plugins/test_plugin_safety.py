@@ -257,7 +257,7 @@ def test_a_plain_password_is_reported_and_not_staged(folder, param):
 def test_a_deprecated_param_warns_once_for_each_task(folder):
     write(folder, task({"level": "{{ item }}"}, for_each=[1, 2]), probe(), declarations=SCHEMA)
     outcome = run(folder)
-    warnings = [it for it in events(outcome, "diagnostic") if "deprecated" in it.get("code", "")]
+    warnings = [it for it in events(outcome, "diagnostic") if it.get("code") == "from_plugin"]
     (text,) = (it["summary"] for it in warnings)
     assert outcome.code == 0
     assert "level is deprecated (write percent" in text

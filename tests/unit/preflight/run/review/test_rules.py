@@ -162,7 +162,7 @@ async def test_edit_shows_its_diff_on_top_of_earlier_ones(site):
     site.playbook({"stock": write("conf", "volume=1\nloop=no\n"), "volume": set_volume()})
     event = (await site.check()).tasks["volume"]
     (change,) = event.changes
-    assert (change.before, change.after) == ("volume=1\nloop=no\n", "volume=5\nloop=no\n")
+    assert (change.before, change.after) == ("volume=1\n", "volume=5\n")
     assert (event.outlook.builds_on, event.outlook.waits_for) == (["stock"], [])
 
 

@@ -128,7 +128,7 @@ def test_short_script_leaves_no_state(shell: list[str]) -> None:
     assert [code for code, _, _ in run(shell, "if", repeat=2, short=True)] == [2, 2]
 
 
-@pytest.mark.tier("full", "bash")
+@pytest.mark.tier("full", "bash-True", "bash-False")
 @pytest.mark.parametrize("has_proc", [True, False])
 @pytest.mark.parametrize("shell", SHELLS)
 def test_leftover_process_is_reported_and_kept(shell: list[str], has_proc: bool) -> None:
