@@ -49,7 +49,7 @@ from preflight.engine.warning_scope import narrowed_to_run
 from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.modules import BUILTINS
 from preflight.plan.offline import OfflineRenderer
-from preflight.plugins.discovery import DiscoveredPlugin
+from preflight.plugins.discovery import SHIPPED, DiscoveredPlugin
 from preflight.secrets.hosts import resolve_credentials
 from preflight.sources.sync_memory import SyncMemory
 from preflight.system.locks import file_lock
@@ -273,6 +273,14 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
     """Collect the inputs of all bundles. Each plugin is staged once per platform."""
     modules = {task.module for plan in prepared.plans for task in plan.all_tasks}
     plugins = [plugin for plugin in prepared.discovery.plugins if plugin.name in modules]
+    if shipped := [plugin.name for plugin in plugins if plugin.source == SHIPPED]:
+        tasks = (task for plan in prepared.plans for task in plan.all_tasks)
+        task = next(task for task in tasks if task.module in shipped)
+        problem = (
+            f"a bundle cannot contain the plugin {task.module}: apply this task over SSH, "
+            "or give it a tag and leave it out with --skip-tags"
+        )
+        raise ConfigError([task.problem(problem)])
     staged: dict[tuple[str, str], StagedPlugin] = {}
     policy = prepared.warning_policy
     if not args.plaintext_secrets:  # a bundle leaves the controller, so the default is stricter

@@ -427,6 +427,7 @@ def try_prepare(
             if not _attempt(problems, partial(fetch_plugin, ref, project_or_empty.folder)):
                 return None, problems
         discovery = search_plugins(request.plugins, project_or_empty)
+    discovery = discovery.including({task.module for task in playbook.tasks})
     pinned = _attempt(problems, lambda: pin(discovery, read_pins(project_or_empty.folder)))
     discovery = pinned or discovery
     if is_command_line(folder):

@@ -7,6 +7,8 @@
   file lies directly in the search directory. Each directory supplies one file for a plugin.
 - If two directories supply the same name, neither file may be used. :class:`SearchDirectory` has
   the two exceptions.
+- A *shipped* plugin is a package that is installed with preflight. It is used only if no file
+  claims its name, and is listed only once something has asked for it by that name.
 - A bad file never fails the search. It becomes a :class:`SkippedFile`, or a plugin with a
   ``problem``, which is reported if a task uses that name.
 """
@@ -16,7 +18,10 @@ from __future__ import annotations
 import os
 import platform
 import stat
-from collections.abc import Callable, Iterable, Mapping, Sequence
+import sys
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import cache
+from importlib.util import find_spec
 from pathlib import Path
 
 import msgspec
@@ -35,6 +40,11 @@ FILES_SUFFIX = ".files"
 """A folder with a plugin's name and this suffix holds its other files."""
 LOCK_SUFFIX = ".lock"
 """``uv lock --script`` appends this to the name of a plugin's file."""
+SHIPPED = "shipped with preflight"
+"""The ``source`` of a shipped plugin."""
+SHIPPED_MAIN = "__main__.py"
+"""The file of a shipped plugin's package that is started."""
+_SHIPPED_PACKAGES = {"ansible": "preflight_ansible"}
 _REQUESTED = "--plugin-dir"
 
 PLATFORM_FOLDERS = [
@@ -113,28 +123,41 @@ class SearchDirectory(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Discovery(msgspec.Struct, frozen=True, kw_only=True):
-    """The result of a plugin search, in search order."""
+    """The result of a plugin search, in search order.
+
+    ``shipped`` has the shipped plugins that can be asked for, and are not among ``plugins`` yet.
+    """
 
     directories: list[SearchDirectory]
     plugins: list[DiscoveredPlugin]
     skipped: list[SkippedFile]
+    shipped: list[DiscoveredPlugin] = []
 
     @property
     def names(self) -> frozenset[str]:
-        return frozenset(plugin.name for plugin in self.plugins)
+        return frozenset(plugin.name for plugin in (*self.plugins, *self.shipped))
+
+    def including(self, names: Collection[str]) -> Discovery:
+        """Return the same search, with the shipped plugins of these names among ``plugins``."""
+        return msgspec.structs.replace(
+            self,
+            plugins=[*self.plugins, *(plugin for plugin in self.shipped if plugin.name in names)],
+            shipped=[plugin for plugin in self.shipped if plugin.name not in names],
+        )
 
     def running_in(self, folder: Path) -> Discovery:
         """Return the same plugins, with ``folder`` as their working directory."""
         plugins = [msgspec.structs.replace(plugin, folder=folder) for plugin in self.plugins]
-        return msgspec.structs.replace(self, plugins=plugins)
+        shipped = [msgspec.structs.replace(plugin, folder=folder) for plugin in self.shipped]
+        return msgspec.structs.replace(self, plugins=plugins, shipped=shipped)
 
     def get(self, name: str) -> DiscoveredPlugin | None:
         """Return the first plugin with this name, if any."""
-        return next((plugin for plugin in self.plugins if plugin.name == name), None)
+        return next((it for it in (*self.plugins, *self.shipped) if it.name == name), None)
 
     def named(self, name: str) -> list[DiscoveredPlugin]:
         """Return every plugin with this name. Raises :class:`ConfigError` if there is none."""
-        matches = [plugin for plugin in self.plugins if plugin.name == name]
+        matches = [plugin for plugin in (*self.plugins, *self.shipped) if plugin.name == name]
         if not matches:
             available = ", ".join(dict.fromkeys(plugin.name for plugin in self.plugins))
             hint = f"; available: {available}" if available else ""
@@ -151,7 +174,7 @@ class Discovery(msgspec.Struct, frozen=True, kw_only=True):
             if name in (stem := entry.path.name.removeprefix(PREFIX), stem.partition(".")[0]):
                 return f": {entry.path}: {entry.reason}"
         folders = ", ".join(dict.fromkeys(str(directory.folder) for directory in self.directories))
-        hint = hint or did_you_mean(name, [entry.name for entry in self.plugins])
+        hint = hint or did_you_mean(name, [it.name for it in (*self.plugins, *self.shipped)])
         return hint or f"; looked for {PREFIX}{name} in {folders}"
 
     def listings(self, last_failure: Callable[[Path], str] = lambda path: "") -> list[PluginPlace]:
@@ -295,11 +318,30 @@ def discover(
                     builds=tuple(build for build in builds if build.name == name),
                 )
             )
+    # A file that is unusable keeps its name too, so that no other plugin runs in its place.
+    claimed = {plugin.name for plugin in plugins} | {directory.only for directory in directories}
+    claimed.update(file.path.name.removeprefix(PREFIX).partition(".")[0] for file in skipped)
     return Discovery(
         directories=list(directories),
         plugins=_mark_conflicts(plugins, reserved, unusable),
         skipped=skipped,
+        shipped=[plugin for plugin in _shipped_plugins() if plugin.name not in claimed],
     )
+
+
+@cache
+def _shipped_plugins() -> list[DiscoveredPlugin]:
+    """Return the shipped plugins without importing them. A bundle's engine has none."""
+    plugins: list[DiscoveredPlugin] = []
+    for name, package in _SHIPPED_PACKAGES.items():
+        spec = find_spec(package)
+        if spec and spec.origin and (path := Path(spec.origin).with_name(SHIPPED_MAIN)).is_file():
+            # -P keeps the package's own files from hiding modules of the standard library.
+            launcher = (sys.executable, "-P")
+            plugins.append(
+                DiscoveredPlugin(name=name, path=path, source=SHIPPED, launcher=launcher)
+            )
+    return plugins
 
 
 def _claimed_names(directory: SearchDirectory) -> set[str]:

@@ -11,7 +11,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
-from preflight.plugins.discovery import FILES_SUFFIX, LOCK_SUFFIX, PREFIX
+from preflight.plugins.discovery import FILES_SUFFIX, LOCK_SUFFIX, PREFIX, SHIPPED_MAIN
 from preflight.plugins.exec_errors import SUFFIXES, is_python
 from preflight.sources.digests import IGNORED_FOLDERS, source_digest
 
@@ -30,6 +30,9 @@ class OwnFiles(NamedTuple):
 def own_files(plugin: Path) -> OwnFiles:
     """Return a plugin's folder of files, and the modules beside it that it imports."""
     real = Path(os.path.realpath(plugin))
+    if plugin.name == SHIPPED_MAIN:  # its whole package belongs to it
+        names = set(os.listdir(real.parent)) - _GENERATED - {SHIPPED_MAIN}
+        return OwnFiles([real.with_name(name) for name in sorted(names)], set())
     name = (plugin.stem if plugin.suffix.lower() in SUFFIXES else plugin.name).removeprefix(PREFIX)
     folder = real.with_name(f"{PREFIX}{name}{FILES_SUFFIX}")
     own = OwnFiles([folder] if os.path.isdir(folder) else [], set())

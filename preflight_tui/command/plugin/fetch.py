@@ -39,7 +39,8 @@ def run(args: Namespace) -> int:
             commit = fetch(ref, project.folder).name.rpartition("@")[2]
             rows.append({"name": name, "from": ref, "commit": commit})
     discovery = find_plugins(PluginSearch(), project=project.folder)
-    plugins = [discovery.named(name)[0] for name in args.names or sorted(discovery.names)]
+    names = args.names or sorted({plugin.name for plugin in discovery.plugins})
+    plugins = [discovery.named(name)[0] for name in names]
     failures: list[Problem] = []
     without_uv: list[str] = []
     for plugin in plugins:  # one failure must not keep the others from being installed

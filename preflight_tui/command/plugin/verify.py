@@ -130,7 +130,7 @@ def run(args: Namespace) -> int:
     problem = not_executable_reason(argument) if path.is_file() else "file not found"
     if path.is_dir():
         problem = "is a directory"
-    if problem:
+    if problem and not plugin.launcher:
         is_plugin = path.is_file() and needs_chmod(path)
         hint = "" if is_plugin else f"; expected a plugin such as plugins/{PREFIX}NAME"
         raise ConfigError(f"{argument}: {problem}{hint}")

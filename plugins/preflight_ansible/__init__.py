@@ -1,0 +1,1 @@
+"""The plugin ``ansible``, which runs playbooks, roles and modules with Ansible itself."""
