@@ -26,6 +26,11 @@ def product(tmp_path_factory):
     return Release(version, root).shell_command, [root]
 
 
+# These jobs on systemd are slow, and are next to no refusal.
+@pytest.mark.tier("full", "systemd-cron-runs-jobs", "systemd-group-reads-the-journal")
+@pytest.mark.tier("full", "systemd-service-mount-from-fstab", "systemd-service-nginx-reload")
+@pytest.mark.tier("full", "systemd-service-of-a-user", "systemd-service-template-instances")
+@pytest.mark.tier("full", "systemd-service-timer", "systemd-service-with-helper")
 @pytest.mark.parametrize("name", sorted(job.name for job in (JOBS / "projects").iterdir()))
 def test_job(name, product, tmp_path):
     command, folders = product
