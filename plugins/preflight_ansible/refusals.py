@@ -1,0 +1,79 @@
+"""What the plugin refuses, and what to write instead.
+
+The scan before a run and the guards during a run both take their messages from here. Ansible's own
+process loads this file too, so it may import only the standard library.
+"""
+
+from __future__ import annotations
+
+CONTROLLER_NAMES = frozenset({"localhost", "127.0.0.1", "::1"})
+"""The host names that Ansible takes for the computer on which it runs."""
+
+_ONE_MACHINE = "preflight runs Ansible separately for each machine"
+
+RUN_ONCE = (
+    f"run_once would run on every machine, because {_ONE_MACHINE}: remove it if the task may be "
+    "repeated, or replace it with `when: inventory_hostname == groups['GROUP'][0]`"
+)
+SERIAL = (
+    f"serial would not limit anything, because {_ONE_MACHINE}: remove it, and write "
+    "`rollout: {waves: [1, 25%, rest]}` in preflight's playbook"
+)
+CONTROLLER_PLAY = (
+    f"a play for localhost would not run, because {_ONE_MACHINE}: move the play to a playbook of "
+    "its own and run that with ansible-playbook, or move its tasks to a play for the machines and "
+    "give them `delegate_to: localhost`"
+)
+SYNCHRONIZE = (
+    "synchronize needs an SSH connection of its own: copy the folder in a preflight task, as in "
+    "`sync: {src: site, dest: /srv/site}`, or use ansible.builtin.copy"
+)
+PROMPT = (
+    "nobody can answer a prompt, and Ansible would continue without an answer: remove the prompt, "
+    "or give pause `seconds`; to approve changes first, see 'preflight help review'"
+)
+ASYNC = (
+    "a task with async keeps running on the machine after a cancel: remove async and poll, unless "
+    "the task must outlive the connection"
+)
+
+
+def delegation(host: str) -> str:
+    """Return the message for a task that is delegated to another machine."""
+    return (
+        f"delegate_to {host} cannot reach that machine, because {_ONE_MACHINE}: move the task to a "
+        f"play or a preflight playbook for {host}; only `delegate_to: localhost` works"
+    )
+
+
+def remote_user(user: str, login: str) -> str:
+    """Return the message for a ``remote_user`` other than the login of the machine."""
+    return (
+        f"remote_user is {user}, but preflight logs in as {login}: remove remote_user, and write "
+        f"`become: true` and `become_user: {user}` instead, or make {user} the inventory's login"
+    )
+
+
+def facts_of_other_host(fact: str) -> str:
+    """Return the message for a template that reads a fact of another machine from ``hostvars``."""
+    return (
+        f"the fact {fact} of another machine is unknown, because {_ONE_MACHINE}: set the value in "
+        "the inventory and read that variable, such as `hostvars[NAME].ansible_host`"
+    )
+
+
+def literal_secret(variable: str, reference: str) -> str:
+    """Return the message for a variable whose value in Ansible's files is ``secret:NAME``."""
+    return (
+        f"Ansible would use the text {reference} as the value of {variable}, instead of the "
+        f"secret: {_pass_it(variable)}"
+    )
+
+
+def variable_not_passed(variable: str, origin: str) -> str:
+    """Return the message for a variable that preflight sets in ``origin``, unknown to Ansible."""
+    return f"Ansible would not get the value of {variable} from {origin}: {_pass_it(variable)}"
+
+
+def _pass_it(variable: str) -> str:
+    return f"add `vars: {{{variable}: '{{{{ {variable} }}}}'}}` to the task's params"
