@@ -89,10 +89,11 @@ class Become(msgspec.Struct, frozen=True, kw_only=True):
     share: str = ""  # on Windows: the user logs in only to this share, and the account stays
 
 
-class Account(msgspec.Struct, frozen=True, kw_only=True):
+class Account(msgspec.Struct, kw_only=True):
     """The login account's ``uid`` (-1 if unknown), and whether ``sudo`` is installed.
 
-    ``boot_id``, where available, is equal for all logins to one running machine.
+    ``boot_id``, where available, is equal for all logins to one running machine. Only
+    ``preflight.notes.shared`` changes an account after the login.
     """
 
     uid: int = -1
@@ -105,6 +106,10 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     note: str = ""  # the content of the target's ``note_file``
     machine_id: str = ""  # of the installation; a careless clone has that of its original
     identity_note: str = ""  # see preflight.notes.identity
+    # The folder of its notes, or empty if the login's home is not the account's and shares nothing.
+    own_notes: str = ""
+    has_colleagues: bool = False  # other accounts have written to the shared folder
+    sharing: Become | None = None  # set if this run uses the shared folder, with the way to root
 
 
 class Source(Protocol):

@@ -21,6 +21,7 @@ from preflight.interfaces.target import Script, ScriptTarget, Target
 
 T = TypeVar("T")
 
+SHARED_TOP = "/var/lib/preflight-tui"
 JOURNAL_DAYS = 400
 JOURNAL_BYTES = 256 * 1024
 

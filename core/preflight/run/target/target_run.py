@@ -130,14 +130,14 @@ class TargetRun:
                             )
                     # For a borrowed connection, or a transport without logins.
                     report.record_login()
-                    self._note.open(target)
+                    scope = await self._build_scope(target)
+                    await self._open_notes(target, scope)
                     await report.change_tracker.identify(
                         target,
                         partial(run.other_hosts.log_in, notices=target.notices),
                         is_apply=not run.dry_run,
                         is_allowed=not run.run.warning_gate.policy.is_error(Warn.OTHER_MACHINE),
                     )
-                    scope = await self._build_scope(target)
             except Stopped as stop:
                 return partial(report.cancelled_early, stop.request)
             except PreflightError as exc:
@@ -148,6 +148,13 @@ class TargetRun:
             if ending is None and is_first:
                 return await self._stay_for_turn(target, slot, barriers)
             return ending
+
+    async def _open_notes(self, target: Target, scope: Scope) -> None:
+        if target.account.own_notes:
+            from preflight.run.target.sharing import share_notes
+
+            await share_notes(target, self._plan, self._context, scope)
+        self._note.open(target)
 
     async def _stay_for_turn(
         self, target: Target, slot: Slot, barriers: BarrierGroup
@@ -396,8 +403,8 @@ class TargetRun:
             try:
                 async with self._context.control.scope(self.name):
                     await _connect(target, retries)
-                    self._note.open(target)
                     scope = await self._build_scope(target)
+                    await self._open_notes(target, scope)
                 async with self._target_context(target, scope) as context:
                     return await self._evaluate_health(context, "soak", ends_soak=ends_soak)
             finally:

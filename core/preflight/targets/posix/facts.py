@@ -9,8 +9,9 @@ from contextlib import suppress
 import msgspec
 
 from preflight.events import TargetInfo
-from preflight.interfaces.target import Account
+from preflight.interfaces.target import Account, Become
 from preflight.notes.changes import file_prefix
+from preflight.notes.storage import SHARED_TOP
 from preflight.scripting.posix import compact
 from preflight.targets.network import network_fact
 from preflight.targets.posix import overlay
@@ -56,6 +57,17 @@ pf_probe() {
     + r"""
   pf_notes=${HOME-}/.local/state/preflight-tui/notes
   case ${XDG_STATE_HOME-} in /*) pf_notes=$XDG_STATE_HOME/preflight-tui/notes ;; esac
+  # Only a login with its account's home shares its notes. Sudo may keep the caller's home.
+  pf_uid=${4:-} pf_key=${LOGNAME:-${USER-}} pf_value=
+  [ "$pf_uid" != 0 ] || pf_key=${SUDO_USER:-root}
+  case $pf_key in '' | [!A-Za-z_]* | *[!A-Za-z0-9._@-]*) ;; *) eval "pf_value=~$pf_key" ;; esac
+  [ "$pf_uid" != 0 ] || [ ! "${HOME-}" -ef ~root ] || pf_value=$HOME
+  if [ "${HOME-}" -ef "$pf_value" ] && [ "${pf_notes#"$HOME"/}" != "$pf_notes" ]; then
+    pf_add own_notes "$pf_notes"
+    for pf_file in "${pf_top-}"/account-*; do
+      [ ! -d "$pf_file" ] || [ "${pf_file##*-}" = "$pf_uid" ] || pf_add colleague yes
+    done
+  fi
   for pf_file in "$pf_notes/${pf_note_prefix-}"*.json; do
     [ -f "$pf_file" ] && read -r pf_value <"$pf_file" && pf_add change_note "$pf_value"
   done
@@ -141,7 +153,7 @@ _KB_PER_GB = 1024 * 1024
 
 class Probe(msgspec.Struct, frozen=True, kw_only=True):
     info: TargetInfo = TargetInfo()
-    account: Account = Account()
+    account: Account = msgspec.field(default_factory=Account)
     pid_scope: str = "0-0-0"
     """Digests of the machine, boot and pid namespace in which the target's pids are valid."""
     has_gzip: bool = False
@@ -160,7 +172,8 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True):
 
 def probe_for(name: str, note_file: str) -> str:
     """Return the probe for the target called ``name``, which also sends its notes."""
-    return f"pf_note_prefix={file_prefix(name)} pf_note_file={note_file}\n{PROBE}"
+    names = f"pf_top={SHARED_TOP} pf_note_prefix={file_prefix(name)} pf_note_file={note_file}"
+    return f"{names}\n{PROBE}"
 
 
 def parse_probe(text: str) -> Probe:
@@ -192,6 +205,9 @@ def parse_probe(text: str) -> Probe:
             note=values.get("note", ""),
             machine_id=values.get("machine_id", ""),
             identity_note=values.get("identity_note", ""),
+            own_notes=values.get("own_notes", ""),
+            has_colleagues="colleague" in values,
+            sharing=Become() if uid == "0" and "own_notes" in values else None,
         ),
         pid_scope="-".join(hashlib.sha256(part.encode()).hexdigest()[:6] for part in scope),
         has_gzip="gzip" in values,

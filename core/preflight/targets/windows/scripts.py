@@ -7,6 +7,7 @@ from functools import cache
 from importlib.resources import files
 
 from preflight.interfaces.target import Script
+from preflight.notes.shared import powershell_functions
 
 _AGENT_PARTS = (
     *("protocol", "temporary", "process-tree", "environment", "calls", "programs"),
@@ -40,4 +41,5 @@ def boot_command() -> str:
 @cache
 def agent_source() -> bytes:
     """Return the agent, which is the payload of a session's first request."""
-    return "\n".join(load(name).text for name in _AGENT_PARTS).encode("ascii")
+    parts = [powershell_functions(), *(load(name).text for name in _AGENT_PARTS)]
+    return "\n".join(parts).encode("ascii")

@@ -87,6 +87,7 @@ class WindowsTarget:
             note=str(hello.get("note", "")).strip(),
             machine_id=str(hello.get("machine_id", "")),
             identity_note=str(hello.get("identity_note", "")).strip(),
+            sharing=Become() if hello.get("shared_folder") and hello.get("elevated") else None,
         )
         if hello.get("has_write_filter"):
             warnings = await write_filter_warnings(self, self.name)
