@@ -107,6 +107,7 @@ class PreflightError(Exception):
     may_retry: bool = True  # if the reason allows it
     parts: ErrorParts | None = None
     depends_on: tuple[str, ...] | None = None  # if set, only a change of these paths can help
+    has_changed: bool | None = None  # whether the apply that failed made a change, if it says
     resources: tuple[tuple[str, ...], ...] = ()  # inspected by the check that failed
 
     def __init__(self, reason: Reason, message: str) -> None:

@@ -62,6 +62,8 @@ class Context:
     ``run`` and ``config`` hold the data that the host sent once for the whole run. ``become``
     is the account that the host runs this call's operations as, or empty for the login.
     ``interrupted`` says that an earlier apply of this task or item may have stopped halfway.
+    ``apply_follows`` says that nobody reads this check's diff, and that ``apply`` is called next if
+    the check asks for it.
     """
 
     def __init__(
@@ -75,6 +77,7 @@ class Context:
         plugin: str = "",
         become: str = "",
         interrupted: bool = False,
+        apply_follows: bool = False,
         cache_dir: Path | None = None,
     ) -> None:
         self._mutex: Lock = Lock() if parent is None else parent._mutex
@@ -90,6 +93,7 @@ class Context:
         self.plugin = plugin
         self.become = become
         self.interrupted = interrupted
+        self.apply_follows = apply_follows
         self._cache_dir = cache_dir
         # What the call has seen of the target, which may explain an exception.
         self.files_read: set[str] = set()
@@ -200,6 +204,7 @@ class Context:
             plugin=self.plugin,
             become=self.become,
             interrupted=self.interrupted,
+            apply_follows=self.apply_follows,
             cache_dir=self._cache_dir,
         )
         with self._mutex:

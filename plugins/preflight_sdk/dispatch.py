@@ -184,6 +184,8 @@ class Dispatcher:
             params = _object(call.take_params(), "params")
             if call.ctx.has_capability(protocol.BECOME):
                 call.ctx.become = str(_object(params.get("become"), "become").get("user") or "")
+            if call.ctx.has_capability(protocol.OUTCOMES):
+                call.ctx.apply_follows = params.get("apply_follows") is True
             if call.method == "configure":
                 return self._configure(call, params)
             if call.method in protocol.OPTIONAL_METHODS:

@@ -11,9 +11,9 @@ from time import sleep
 from preflight_sdk import errors
 from preflight_sdk.codec import Raw, encode
 from preflight_sdk.errors import Cancelled, HandleError, InvalidParams, MessageTooLarge, too_large
+from preflight_sdk.protocol import OUTCOMES, notification
 from preflight_sdk.protocol import RESULTS as DETAILS
-from preflight_sdk.protocol import notification
-from preflight_sdk.results import ApplyResult, CheckResult, Item
+from preflight_sdk.results import ApplyResult, CheckResult, Item, outcome_members
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -85,7 +85,7 @@ def outcome_of(
     result, error = attempt(ctx, work_and_explain)
     if error is not None:
         return {**failed(method, error), **cause}
-    return wire_of(method, result, diff=diff, details=ctx.has_capability(DETAILS))
+    return wire_of(method, result, ctx, diff=diff)
 
 
 def _cause_of(exc: BaseException, ctx: Context) -> dict[str, object]:
@@ -97,15 +97,16 @@ def _cause_of(exc: BaseException, ctx: Context) -> dict[str, object]:
     return {"error_depends_on": sorted(ctx.files_read)}
 
 
-def wire_of(method: str, result: object, *, diff: bool, details: bool = False) -> Outcome:
+def wire_of(method: str, result: object, ctx: Context, *, diff: bool) -> Outcome:
     """Return a handler's result in wire form, or an error if it has the wrong type."""
     expected = RESULTS[method]
     if not isinstance(result, expected):
         kind = type(result).__name__
         return errors.INTERNAL_ERROR, f"{method} returned {kind}, not {expected.__name__}"
-    if not details:
-        return result.to_wire(diff=diff)
-    wire = result.to_wire(diff=diff, details=True)
+    outcome = outcome_members(result) if ctx.has_capability(OUTCOMES) else {}
+    if not ctx.has_capability(DETAILS):
+        return {**result.to_wire(diff=diff), **outcome}
+    wire = {**result.to_wire(diff=diff, details=True), **outcome}
     try:
         encode(wire.get("data"))
     except (TypeError, ValueError, RecursionError) as exc:
@@ -271,8 +272,7 @@ class BatchRun:
         target_failed = False
 
         def report(item: Item, result: CheckResult | ApplyResult) -> None:
-            details = self._ctx.has_capability(DETAILS)
-            wire = wire_of(self._method, result, diff=self._diff, details=details)
+            wire = wire_of(self._method, result, self._ctx, diff=self._diff)
             if isinstance(wire, tuple):
                 raise TypeError(wire[1])
             with mutex:
@@ -332,6 +332,7 @@ class BatchRun:
                 return
             else:
                 result = self._run_item("apply", batch, index, open_handle)
+                result.pop("changed", None)  # the batch may have made the change
             if is_first and self._ctx.has_capability(DETAILS):
                 own = result.get("warnings")
                 result["warnings"] = [problem, *own] if isinstance(own, list) else [problem]

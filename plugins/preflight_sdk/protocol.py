@@ -27,6 +27,7 @@ RECHECK = "preflight-tui/recheck"
 MASKING = "preflight-tui/mask"
 INPUT = "preflight-tui/input"
 UNIX_FORWARD = "preflight-tui/unix-forward"
+OUTCOMES = "preflight-tui/outcomes"
 
 EXTENSIONS = (
     PARAMS_SCHEMA,
@@ -48,6 +49,7 @@ EXTENSIONS = (
     MASKING,
     INPUT,
     UNIX_FORWARD,
+    OUTCOMES,
 )
 """The extensions that the SDK always offers. Each is active if the host lists it too."""
 

@@ -5,12 +5,15 @@ from __future__ import annotations
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
+    from types import EllipsisType
 
 _NOT_SHOWN: tuple[object, ...] = (
     ("data", dict[str, object]()),
     ("warnings", ()),
     ("needs_restart", None),
     ("settles_later", False),
+    ("cannot_predict", False),
+    ("changed", None),
     ("interrupted", False),
     ("token", ""),
 )
@@ -64,13 +67,25 @@ class CheckResult(_Value):
     ``changes`` are shown as a diff, and the task fails if its apply leaves them as they are.
     ``data`` is JSON for ``register``, ``warnings`` are for the operator, and ``needs_restart`` is
     about the machine.
+
+    ``cannot_predict`` says that only an apply can tell whether there is more to do than the listed
+    ``changes``. It implies ``needs_change``, but only the listed changes count as drift.
     """
 
-    __slots__ = ("changes", "data", "error", "message", "needs_change", "needs_restart", "warnings")
+    __slots__ = (
+        "cannot_predict",
+        "changes",
+        "data",
+        "error",
+        "message",
+        "needs_change",
+        "needs_restart",
+        "warnings",
+    )
 
     def __init__(
         self,
-        needs_change: bool,
+        needs_change: bool | EllipsisType = ...,
         message: str = "",
         *,
         error: str = "",
@@ -78,8 +93,14 @@ class CheckResult(_Value):
         data: Mapping[str, object] | None = None,
         warnings: Iterable[str] = (),
         needs_restart: bool | None = None,
+        cannot_predict: bool = False,
     ) -> None:
-        self.needs_change = needs_change
+        if cannot_predict:
+            needs_change = True
+        elif needs_change is ...:
+            raise TypeError("CheckResult is missing needs_change: pass True or False")
+        self.cannot_predict = bool(cannot_predict)
+        self.needs_change: bool = needs_change
         self.message = message
         self.error = error
         self.changes = tuple(changes)
@@ -103,10 +124,20 @@ class ApplyResult(_Value):
     """The result of ``apply``. A non-empty ``error`` fails the task.
 
     ``settles_later`` says that a check cannot see the change yet, as while a projector warms up.
+    It also saves the check after the apply. ``changed=False`` says that there was nothing to do.
+    With an ``error``, ``changed`` says whether the apply changed anything before it failed.
     The other arguments are those of :class:`CheckResult`. ``data`` is laid over that of the check.
     """
 
-    __slots__ = ("data", "error", "message", "needs_restart", "settles_later", "warnings")
+    __slots__ = (
+        "changed",
+        "data",
+        "error",
+        "message",
+        "needs_restart",
+        "settles_later",
+        "warnings",
+    )
 
     def __init__(
         self,
@@ -117,7 +148,9 @@ class ApplyResult(_Value):
         warnings: Iterable[str] = (),
         needs_restart: bool | None = None,
         settles_later: bool = False,
+        changed: bool | None = None,
     ) -> None:
+        self.changed = None if changed is None else bool(changed)
         self.settles_later = bool(settles_later)
         self.message = message
         self.error = error
@@ -296,6 +329,14 @@ def _details(result: CheckResult | ApplyResult) -> dict[str, object]:
     if (needs_restart := getattr(result, "needs_restart", None)) is not None:
         wire["needs_restart"] = bool(needs_restart)
     return wire
+
+
+def outcome_members(result: CheckResult | ApplyResult) -> dict[str, object]:
+    """Return the members that the extension ``preflight-tui/outcomes`` adds to a result."""
+    if getattr(result, "cannot_predict", False):
+        return {"cannot_predict": True}
+    changed = getattr(result, "changed", None)
+    return {"changed": changed} if isinstance(changed, bool) else {}
 
 
 def _raw_if_different(text: str, raw: bytes | None) -> bytes | None:

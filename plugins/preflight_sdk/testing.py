@@ -35,6 +35,7 @@ from preflight_sdk.protocol import (
     FORWARD,
     INPUT,
     MASKING,
+    OUTCOMES,
     RESULTS,
     UNIX_FORWARD,
 )
@@ -214,6 +215,7 @@ class Harness:
             MASKING,
             INPUT,
             UNIX_FORWARD,
+            OUTCOMES,
             *([BECOME] if become else []),
         )
         self._config = config or {}
@@ -230,10 +232,11 @@ class Harness:
         cancel_after: int = 0,
         kill_at: int = 0,
         interrupted: bool = False,
+        apply_follows: bool = False,
     ) -> Outcome:
-        """Run ``check``; see :meth:`apply`."""
+        """Run ``check``; see :meth:`apply`. ``apply_follows`` sets ``ctx.apply_follows``."""
         plan = _FaultPlan(cancel_at, cancel_after, kill_at, self._allow_cleanup)
-        return self._call(self.module.check, args, plan, interrupted)
+        return self._call(self.module.check, args, plan, interrupted, apply_follows=apply_follows)
 
     def apply(
         self,
@@ -253,18 +256,26 @@ class Harness:
         plan = _FaultPlan(cancel_at, cancel_after, kill_at, self._allow_cleanup)
         return self._call(self.module.apply, args, plan, interrupted)
 
-    def check_batch(self, *items: Params, interrupted: Collection[int] = ()) -> BatchOutcome:
+    def check_batch(
+        self, *items: Params, interrupted: Collection[int] = (), apply_follows: bool = False
+    ) -> BatchOutcome:
         """Run ``check`` for several items as one batch."""
-        return self._batch("check", items, interrupted)
+        return self._batch("check", items, interrupted, apply_follows=apply_follows)
 
     def apply_batch(self, *items: Params, interrupted: Collection[int] = ()) -> BatchOutcome:
         """Run ``apply`` for several items as one batch."""
         return self._batch("apply", items, interrupted)
 
     def _batch(
-        self, method: str, items: tuple[Params, ...], interrupted: Collection[int]
+        self,
+        method: str,
+        items: tuple[Params, ...],
+        interrupted: Collection[int],
+        *,
+        apply_follows: bool = False,
     ) -> BatchOutcome:
         ctx, outcome = self._context(), BatchOutcome()
+        ctx.apply_follows = apply_follows
         port = _Port(
             self.target, self._info, ctx, outcome, _FaultPlan(0, 0, 0, self._allow_cleanup)
         )
@@ -300,9 +311,11 @@ class Harness:
         args: Params | None,
         plan: _FaultPlan,
         interrupted: bool,
+        *,
+        apply_follows: bool = False,
     ) -> Outcome:
         ctx, outcome = self._context(), Outcome()
-        ctx.interrupted = interrupted
+        ctx.interrupted, ctx.apply_follows = interrupted, apply_follows
         handle = Handle(_Port(self.target, self._info, ctx, outcome, plan), ctx, self._info)
         sent = decode(encode(args or {}).decode())  # reject non-JSON args, as a host would
         assert isinstance(sent, dict)

@@ -346,7 +346,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     ``error_so_far`` is set if the task only waits: its check has failed with this error, which the
     earlier changes of a dry run may resolve. ``rejected`` lists the slides that cannot play.
     ``changed_nothing`` marks a task that began its apply phase and did not succeed, but is known to
-    have left the target as it was.
+    have left the target as it was. ``cannot_predict`` marks a plugin's task that a dry run reports
+    as ``changed`` only because an apply would run it: no change is predicted.
     """
 
     status: Status
@@ -369,6 +370,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     basis: Basis | None = None
     partly_applied: bool = False
     changed_nothing: bool = False
+    cannot_predict: bool = False
     never_started: bool = False
     lost_commands: list[str] = []
     needs_restart: bool | None = None

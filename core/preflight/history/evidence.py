@@ -95,6 +95,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     ``waits`` says that earlier changes may resolve the error; releases up to 0.8 did not store it.
     ``rejected`` has the reason for each slide that was kept out, by its path in the media folder.
     ``has_earlier_version`` says for each whether an older file stayed; it is stored since 0.16.
+    ``cannot_predict`` means that it ``differs`` only because its check could not tell otherwise.
     """
 
     playbook: str
@@ -115,6 +116,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     version: str = ""  # of preflight; stored since 0.13
     rejected: dict[str, str] = {}
     has_earlier_version: dict[str, bool] = {}
+    cannot_predict: bool = False
 
 
 class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -258,9 +260,12 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
             failed = replace(entry, incomplete=Cause.FAILED, error=_first_line(event.held_back))
             self._add(replace(failed, differs=_would_change(run, event)))
         elif _would_change(run, event) or event.reason in WITHHELD:
-            self._add(replace(entry, differs=True))
+            self._add(replace(entry, differs=True, cannot_predict=event.cannot_predict))
         elif is_complete:
-            self._add(replace(entry, was_applied=has_begun_change, differs=is_not_created))
+            # A plugin may use its apply to find out that there is nothing to do.
+            was_needless = event.status == "ok" and event.module in run.plugin_digests
+            was_applied = has_begun_change and not was_needless
+            self._add(replace(entry, was_applied=was_applied, differs=is_not_created))
         elif event.reason == Reason.WHEN_FALSE:
             self._add(replace(entry, was_applied=has_begun_change, is_disabled=True))
         elif event.status != "cancelled":

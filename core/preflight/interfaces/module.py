@@ -103,7 +103,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     They carry ``with_lines`` instead of either, which adds text that no review binds.
     ``needs_restart`` says whether the machine must restart, and is ``None`` if that is not known.
     ``cannot_tell`` skips the task, because the system has no means to answer. A probe that exists
-    and fails raises instead.
+    and fails raises instead. ``cannot_predict`` means that the task needs its apply, because only
+    that can tell whether there is more to do than ``changes``.
 
     ``implied`` lists what the changes bring with them and what earlier tasks can alter, such as the
     dependencies of a package. It is shown, but a review does not bind it, so it has no removals.
@@ -142,6 +143,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     forecast: FileForecast | None = None
     needs_restart: bool | None = None
     cannot_tell: bool = False
+    cannot_predict: bool = False
     sshd_lines: Sequence[SshdLine] = ()
     to_send_bytes: int = 0  # the most file content that the apply uploads; no review binds it
     to_update_bytes: int = 0  # the share of that which old versions may reduce by an unknown amount
@@ -259,6 +261,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     target: Target
     emit: Emit
     dry_run: bool = False
+    apply_follows: bool = False  # on a check that asks for it, and no review or rollout reads that
     unapplied: Collection[Touch] = ()  # what earlier tasks of a dry run would change
     mask: Callable[[str], str] = str
     transfers: Transfers = msgspec.field(default_factory=Transfers)
@@ -628,6 +631,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
     check: CheckResult | None = None  # in a batch, set only for the items that have changes
     changed: bool = True  # see ApplyResult
     needs_restart: bool | None = None  # see CheckResult
+    cannot_predict: bool = False  # see CheckResult
     provisional: bool = False  # an earlier item may invalidate this check
 
     @property
@@ -646,6 +650,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
             changes=outcome.changes,
             check=outcome,
             needs_restart=outcome.needs_restart,
+            cannot_predict=outcome.cannot_predict,
         )
 
     @classmethod

@@ -14,10 +14,10 @@ from preflight.errors import PreflightError, Reason
 from preflight.events.from_text.changes import read_change
 from preflight.interfaces.module import CheckResult, Item, ItemResult
 from preflight.plugins.protocol import BatchResult, CheckResponse, Response
-from preflight.plugins.results import failure_of
+from preflight.plugins.results import Outcome, failure_of
 from preflight.plugins.rpc.messages import decode, escape_line_ends
 
-Accept = Callable[[Response, int], bool | None]  # takes the item's index; see results.accept
+Accept = Callable[[Response, int], Outcome]  # takes the item's index; see results.accept
 
 _MAX_ITEMS = 1000
 _MAX_BYTES = 8 * 1024 * 1024  # larger messages gain nothing; the peer's limit may be lower
@@ -131,18 +131,24 @@ def _rechecked_result(result: BatchResult, accept: Accept) -> ItemResult:
 
 def _item_result(result: BatchResult, method: str, accept: Accept) -> ItemResult:
     try:
-        needs_restart = accept(result, result.index)
+        outcome = accept(result, result.index)
     except PreflightError as exc:
         return ItemResult(index=result.index, failure=exc)
     failure = failure_of(result) if result.error else None
-    if failure is None and method == "check_batch" and result.needs_change is None:
+    is_check = method == "check_batch"
+    cannot_predict = is_check and failure is None and outcome.cannot_predict is True
+    if failure is not None and not is_check:
+        failure.has_changed = outcome.changed
+    if failure is None and is_check and result.needs_change is None:
         message = "check_batch returned no needs_change (true or false) for this item"
         failure = PreflightError(Reason.PLUGIN_PROTOCOL, message)
     return ItemResult(
         index=result.index,
-        needs_change=result.needs_change is True,
+        needs_change=result.needs_change is True or cannot_predict,
         message=result.message,
         failure=failure,
         changes=[*map(read_change, result.changes)],
-        needs_restart=needs_restart,
+        changed=is_check or outcome.changed is not False,
+        needs_restart=outcome.needs_restart,
+        cannot_predict=cannot_predict,
     )

@@ -11,9 +11,10 @@ import asyncio
 from preflight.control import Outcome
 from preflight.errors import PluginError
 from preflight.events import CancelSent
-from preflight.interfaces.module import ApplyResult, TaskContext
+from preflight.interfaces.module import TaskContext
 from preflight.plugins import timeouts
 from preflight.plugins.connection import PluginConnection, StopReason
+from preflight.plugins.outcomes import result_of_apply
 from preflight.plugins.protocol import BatchResponse, Response
 from preflight.plugins.rpc.messages import RpcError, decode
 from preflight.plugins.rpc.peer import Call, ConnectionClosedError
@@ -99,9 +100,9 @@ def _late_outcome(
         response = decode(call.response.result(), Response)
         response = connection.ops.forwards.judged(response)  # the cancel may have cut its data
         if call.method == "apply" and not response.error:
-            needs_restart = connection.accept(response, ctx)
-            result = ApplyResult(message=response.message, needs_restart=needs_restart)
-            return "finished_first", result
+            return "finished_first", result_of_apply(
+                response, connection.accept(response, ctx), ctx
+            )
     except ConnectionClosedError:
         return "lost", None
     except (RpcError, ValueError, PluginError):

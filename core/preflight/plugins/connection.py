@@ -21,7 +21,7 @@ from preflight.events import (
 from preflight.interfaces.module import TaskContext
 from preflight.plugins.activity import OUTPUT, Activity
 from preflight.plugins.discovery import DiscoveredPlugin
-from preflight.plugins.extensions import DIFF, MASKING, RESULTS
+from preflight.plugins.extensions import DIFF, MASKING, OUTCOMES, RESULTS
 from preflight.plugins.launch import PluginProcess
 from preflight.plugins.mask_request import serve_mask
 from preflight.plugins.operations import OperationServer
@@ -35,7 +35,7 @@ from preflight.plugins.protocol import (
     Response,
     TaskProgressParams,
 )
-from preflight.plugins.results import ProgressReporter, accept
+from preflight.plugins.results import Outcome, ProgressReporter, accept
 from preflight.plugins.rpc.messages import Notification, Request, decode
 from preflight.plugins.rpc.peer import Peer
 from preflight.plugins.rpc.state import LargeMessage, StateMachine, Violation
@@ -175,7 +175,7 @@ class PluginConnection:
         if self._tap is not None:
             self._tap.record_failure(ctx.task)
 
-    def accept(self, response: Response, ctx: TaskContext) -> bool | None:
+    def accept(self, response: Response, ctx: TaskContext) -> Outcome:
         """Take a result of this plugin; see :func:`preflight.plugins.results.accept`."""
         if response.error:
             self.record_failure(ctx)
@@ -183,7 +183,10 @@ class PluginConnection:
             self.activity.count(DIFF)
         if response.data or response.warnings or response.needs_restart is not None:
             self.activity.count(RESULTS)
-        return accept(response, self.plugin.name, ctx, extended=RESULTS in self.ops.capabilities)
+        outcome = accept(response, self.plugin.name, ctx, self.ops.capabilities)
+        if outcome.cannot_predict or outcome.changed is not None:
+            self.activity.count(OUTCOMES)
+        return outcome
 
     def forward_results(self, results: list[BatchResult]) -> None:
         """Forward batch results. After cancellation, forward only the successful ones."""

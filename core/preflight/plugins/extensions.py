@@ -40,6 +40,7 @@ RECHECK = "preflight-tui/recheck"
 MASKING = "preflight-tui/mask"
 INPUT = "preflight-tui/input"
 UNIX_FORWARD = "preflight-tui/unix-forward"
+OUTCOMES = "preflight-tui/outcomes"
 
 
 class Extension(NamedTuple):
@@ -186,6 +187,13 @@ EXTENSIONS = {
         otherwise="it reaches only TCP ports",
         rank=10,
         needs_shell=True,
+        is_always_in_verify=True,
+    ),
+    OUTCOMES: Extension(
+        can="leave the outcome open until its apply",
+        otherwise="each apply counts as a change",
+        unit="report",
+        rank=12,
         is_always_in_verify=True,
     ),
     FOLDERS: Extension(

@@ -33,9 +33,10 @@ from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.extensions import RECHECK
 from preflight.plugins.file_rules import FileRules, with_file_rules
 from preflight.plugins.loop import Batching, PluginLoop
+from preflight.plugins.outcomes import AppliedItems, result_of_apply
 from preflight.plugins.pool import PluginPool
 from preflight.plugins.protocol import BatchResponse, CheckResponse, Response
-from preflight.plugins.results import failure_of
+from preflight.plugins.results import Outcome, failure_of
 from preflight.plugins.rpc.messages import decode
 from preflight.plugins.second_check import SecondCheck, silenced
 from preflight.plugins.session import BatchUnsupportedError, Session
@@ -60,16 +61,17 @@ class PluginModule:
         """Ask the plugin whether change is needed."""
         session, raw = await self._pool.call(self._plugin, "check", args, ctx)
         response = session.connection.ops.forwards.judged(self._decode(raw, CheckResponse, "check"))
-        needs_restart = _accept(session, response, ctx)
+        outcome = _accept(session, response, ctx)
         if response.error:
             raise FileRules.of(ctx).with_cause(failure_of(response), ctx.item_index)
         if response.needs_change is None:
             raise self._protocol_error(raw, "check", "needs_change (true or false) is missing")
         check = CheckResult(
-            needs_change=response.needs_change,
+            needs_change=response.needs_change or outcome.cannot_predict is True,
             message=response.message,
             changes=[*map(read_change, response.changes)],
-            needs_restart=needs_restart,
+            needs_restart=outcome.needs_restart,
+            cannot_predict=outcome.cannot_predict is True,
         )
         SecondCheck.of(ctx).note_check(ctx.item_index, check.changes)
         return await FileRules.of(ctx).applied_to(check, ctx)
@@ -90,13 +92,16 @@ class PluginModule:
         """Let the plugin make the change."""
         second_check = SecondCheck.of(ctx)
         second_check.note_apply(ctx.item_index, has_failed=True)  # until it has succeeded
-        session, raw = await self._pool.call(self._plugin, "apply", args, ctx)
-        response = session.connection.ops.forwards.judged(self._decode(raw, Response, "apply"))
-        needs_restart = _accept(session, response, ctx)
-        if response.error:
-            raise ModuleError(response.error)
+        try:
+            session, raw = await self._pool.call(self._plugin, "apply", args, ctx)
+            response = session.connection.ops.forwards.judged(self._decode(raw, Response, "apply"))
+            outcome = _accept(session, response, ctx)
+        except PreflightError:
+            AppliedItems.of(ctx).record(ctx.item_index, None)
+            raise
+        result = result_of_apply(response, outcome, ctx)
         second_check.note_apply(ctx.item_index)
-        return ApplyResult(message=response.message, needs_restart=needs_restart)
+        return result
 
     async def check_items(
         self, items: Sequence[Item], ctx: TaskContext, report: OnItemResult, options: LoopOptions
@@ -157,7 +162,7 @@ class PluginModule:
             method="check_batch",
             report=checks.append,
             warn=session.connection.warnings.warn,
-            accept=lambda result, _index: result.needs_restart is True,
+            accept=lambda result, _index: Outcome(needs_restart=result.needs_restart is True),
         )
         raw = await session.request("check_batch", batch.params, ctx, on_results)
         on_results(self._decode(raw, BatchResponse, "check_batch").results)
@@ -233,6 +238,7 @@ class PluginModule:
             )
         )
         for item in items:
+            AppliedItems.of(ctx).record(item.index, None)
             item_ctx = replace(ctx.for_item(item.index), after_failure=True)
             check = await check_item(item, self, item_ctx)
             if check.failure is not None:
@@ -317,7 +323,7 @@ class PluginModule:
         since a new check might hide what it has changed.
         """
         name = f"{method}_batch"
-        report = partial(_note_and_report, method, SecondCheck.of(ctx), report)
+        report = partial(_note_and_report, method, batch, ctx, report)
         try:
             session = await self._pool.session(self._plugin, ctx)
             warn = session.connection.warnings.warn
@@ -374,20 +380,30 @@ class _LoopItem:
         self.apply = module.apply_unverified
 
 
-def _accept(session: Session, response: Response, ctx: TaskContext) -> bool | None:
+def _accept(session: Session, response: Response, ctx: TaskContext) -> Outcome:
     SecondCheck.of(ctx).note_response(response)
     return session.connection.accept(response, ctx)
 
 
 def _note_and_report(
-    method: str, second_check: SecondCheck, report: OnItemResult, result: ItemResult
+    method: str, batch: Batch, ctx: TaskContext, report: OnItemResult, result: ItemResult
 ) -> None:
     """Pass on a result of a batch. With ``recheck``, an apply's result carries its check."""
+    second_check = SecondCheck.of(ctx)
     if method == "check" or result.check is not None:
         second_check.note_check(result.index, (result.check or result).changes)
-    if method == "apply" and result.changed:
+    was_only_checked = batch.recheck and result.check is None and not result.changed
+    if method == "apply" and not was_only_checked:
         second_check.note_apply(result.index, has_failed=result.failure is not None)
+        result = _counting_earlier_applies(result, AppliedItems.of(ctx))
     report(result)
+
+
+def _counting_earlier_applies(result: ItemResult, applied: AppliedItems) -> ItemResult:
+    if (failure := result.failure) is None:
+        return replace(result, changed=applied.record(result.index, result.changed) is True)
+    failure.has_changed = applied.record(result.index, failure.has_changed)
+    return replace(result, changed=failure.has_changed is not False)
 
 
 def _context_of(item: Item, ctx: TaskContext) -> TaskContext:

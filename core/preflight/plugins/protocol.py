@@ -42,7 +42,8 @@ class LaterVersionError(PluginError):
 class Response(msgspec.Struct, frozen=True, kw_only=True):
     """What every result has. A non-empty ``error`` is the module's failure.
 
-    The untyped members belong to :data:`RESULTS`. Without it they are unknown, and may be anything.
+    The untyped members belong to :data:`RESULTS`, and the last two to :data:`OUTCOMES`. Without
+    their extension they are unknown, and may be anything.
     """
 
     message: str = ""
@@ -52,6 +53,8 @@ class Response(msgspec.Struct, frozen=True, kw_only=True):
     needs_restart: object = None
     error_depends_on: object = None
     settles_later: object = None
+    changed: object = None
+    cannot_predict: object = None
 
 
 class CheckResponse(Response, frozen=True):

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from typing import cast
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.errors import ModuleError, PluginError, Reason
 from preflight.events import TaskProgress
 from preflight.events.masking import truncate
 from preflight.interfaces.module import TaskContext
+from preflight.plugins.extensions import OUTCOMES, RESULTS
 from preflight.plugins.protocol import Response, TaskProgressParams
 from preflight.warnings import Warn
 
@@ -32,6 +34,20 @@ class Details(msgspec.Struct, frozen=True):
     needs_restart: bool | None = None
 
 
+class Outcome(msgspec.Struct, frozen=True):
+    """What a result says about the target. None means that the plugin has not said it."""
+
+    needs_restart: bool | None = None
+    changed: bool | None = None
+    cannot_predict: bool | None = None
+
+
+def read_outcome(response: Response) -> Outcome:
+    """Return the members that the outcomes extension adds to a result. Raises ``ValueError``."""
+    members = {"changed": response.changed, "cannot_predict": response.cannot_predict}
+    return msgspec.convert(members, Outcome)
+
+
 def read_details(response: Response, mask: Callable[[str], str] = str) -> Details:
     """Return the details of a result. Raises ``ValueError``."""
     if response.data is None and response.warnings is None and response.needs_restart is None:
@@ -49,13 +65,14 @@ def read_details(response: Response, mask: Callable[[str], str] = str) -> Detail
     return Details(details.data, warnings, details.needs_restart)
 
 
-def accept(response: Response, plugin: str, ctx: TaskContext, *, extended: bool) -> bool | None:
-    """Show a result's warnings, pass it to ``register``, and return its ``needs_restart``.
+def accept(response: Response, plugin: str, ctx: TaskContext, active: Collection[str]) -> Outcome:
+    """Show a result's warnings, pass it to ``register``, and return its outcome.
 
-    ``extended`` means that the results extension is active. Raises :class:`PluginError`.
+    ``active`` holds the extensions of the session. Raises :class:`PluginError`.
     """
     try:
-        details = read_details(response, ctx.mask) if extended else Details()
+        details = read_details(response, ctx.mask) if RESULTS in active else Details()
+        outcome = read_outcome(response) if OUTCOMES in active else Outcome()
     except ValueError as exc:
         raise PluginError(
             Reason.PLUGIN_PROTOCOL, f"plugin {plugin}: invalid result: {exc}"
@@ -64,7 +81,7 @@ def accept(response: Response, plugin: str, ctx: TaskContext, *, extended: bool)
         ctx.warn(Warn.FROM_PLUGIN.saying(warning))
     # Like a command's output, this stays as it is: the bus masks whatever a task shows of it.
     ctx.on_result(ctx.item_index, response.error or response.message, details.data)
-    return details.needs_restart
+    return replace(outcome, needs_restart=details.needs_restart)
 
 
 def failure_of(response: Response) -> ModuleError:

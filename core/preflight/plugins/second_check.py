@@ -89,7 +89,12 @@ def silenced(ctx: TaskContext) -> TaskContext:
     """Return the context for a second check, whose output and warnings are dropped."""
     pipeline = replace(ctx.pipeline, item_output=None)
     return replace(
-        ctx, output=_discard, on_warning=_discard, after_failure=False, pipeline=pipeline
+        ctx,
+        output=_discard,
+        on_warning=_discard,
+        after_failure=False,
+        apply_follows=False,
+        pipeline=pipeline,
     )
 
 

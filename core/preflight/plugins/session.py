@@ -28,6 +28,7 @@ from preflight.plugins.extensions import (
     BECOME,
     DEVICE,
     HOST_CAPABILITIES,
+    OUTCOMES,
     PARAMS_SCHEMA,
     RUN_DATA,
 )
@@ -115,6 +116,9 @@ class Session:
         if ctx.become is not None:  # the password stays here
             account = msgspec.json.encode({"user": ctx.become.user})
             params = b'{"become":%b,%b' % (account, params[1:])
+        has_checks = method.startswith("check") or is_recheck
+        if has_checks and ctx.apply_follows and self.handshake.has(OUTCOMES):
+            params = b'{"apply_follows":true,%b' % params[1:]
         self._count_uses(method, ctx)
         self.connection.bind(ctx, on_results)
         forwards = self.connection.ops.forwards

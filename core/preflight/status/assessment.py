@@ -340,11 +340,12 @@ def _apply_expiry_rules(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
     return next(filter(None, verdicts), found)
 
 
-def _is_routine(task: _Task) -> bool:
+def _is_routine(task: _Task, entry: Evidence | None) -> bool:
     """Return whether no check can find the task settled, even right after an apply.
 
     A command without a guard is pending again after an edit or a failure, and so are the tasks that
-    use its result. A ``when`` that reads a result counts as a guard.
+    use its result. A ``when`` that reads a result counts as a guard. A plugin whose check
+    cannot predict its apply is like such a command.
     """
     spec = task.inputs.spec
     causes = spec.on_change or spec.reads
@@ -352,7 +353,11 @@ def _is_routine(task: _Task) -> bool:
         return True
     # A "when" that may read a result can keep a command from running, as "unless" does.
     is_guarded = spec.reads and any(each.when is not None for each in (spec, *spec.actions))
-    return not (spec.on_change or spec.read_only or is_guarded) and always_changes(task.inputs)
+    if spec.on_change or spec.read_only:
+        return False
+    if entry is not None and entry.cannot_predict:
+        return True
+    return not is_guarded and always_changes(task.inputs)
 
 
 def _follows_ignored_failure(task: _Task) -> bool:
@@ -369,7 +374,7 @@ def _follows_ignored_failure(task: _Task) -> bool:
 
 def _excuse_expected(task: _Task, found: _Verdict) -> _Verdict:
     """Drop what the playbook expects: an ignored failure, and the next run of a routine task."""
-    found, entry = found._replace(is_routine=_is_routine(task)), found.evidence
+    found, entry = found._replace(is_routine=_is_routine(task, found.evidence)), found.evidence
     settled = found._replace(is_pending=False, uncertainty=None)
     if entry is not None and entry.is_tolerated and task.inputs.spec.tolerates_failure:
         return settled._replace(ignored=found.uncertainty)

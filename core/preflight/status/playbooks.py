@@ -305,12 +305,17 @@ def masked_scopes(plan: TargetPlan) -> Scopes:
 
 
 def always_pending(
-    prepared: Prepared, plan: TargetPlan, pending: Collection[str], unchecked: Collection[str]
+    prepared: Prepared,
+    plan: TargetPlan,
+    pending: Collection[str],
+    unchecked: Collection[str],
+    unpredictable: Collection[str],
 ) -> set[str]:
     """Return the ``pending`` tasks that every check reports, and those that follow from them.
 
     An ``on_change`` task whose causes are neither pending nor ``unchecked`` is not among them: an
-    earlier run left it due.
+    earlier run left it due. The ``unpredictable`` tasks are pending only because their plugin's
+    check cannot tell.
     """
     playbook, scopes = prepared.playbook, masked_scopes(plan)
     keys: set[str] = set()
@@ -320,7 +325,8 @@ def always_pending(
             continue
         module = module_inputs(task.module, discovery=prepared.discovery, configs=playbook.plugins)
         inputs = TaskInputs(task, scopes.of(task), module, playbook.path)
-        if not keys.isdisjoint([*task.on_change, *task.reads]) or always_changes(inputs):
+        follows_others = not keys.isdisjoint([*task.on_change, *task.reads])
+        if follows_others or task.key in unpredictable or always_changes(inputs):
             keys.add(task.key)
     return keys
 

@@ -131,6 +131,7 @@ class PlaybookCheck:
         self._deadlines: dict[str, float] = {}  # of the targets that are being checked
         self._changes: defaultdict[str, dict[str, str]] = defaultdict(dict)  # task names by key
         self._unchecked: defaultdict[str, set[str]] = defaultdict(set)  # task keys
+        self._unpredictable: defaultdict[str, set[str]] = defaultdict(set)  # task keys
         self._with_finding: set[str] = set()  # which explains why they end as failed
 
     async def supervise(self) -> None:
@@ -167,6 +168,8 @@ class PlaybookCheck:
                 observation.add_task(self._name, event)
                 if event.status == "changed":
                     self._changes[target][event.task] = event.name
+                    if event.cannot_predict:
+                        self._unpredictable[target].add(event.task)
                 elif event.status == "failed":
                     self._with_finding.add(target)
                 elif event.status == "ignored" or event.reason == Reason.UNKNOWN_VALUE:
@@ -207,8 +210,10 @@ class PlaybookCheck:
         # What an apply is about to change has not drifted, nor has what a newer commit changed.
         changes = self._changes.pop(target, None)
         unchecked = self._unchecked.pop(target, ())
+        unpredictable = self._unpredictable.pop(target, ())
         if changes and not observation.has_newer_commit:
-            expected = always_pending(self._prepared, self._plans[target], changes, unchecked)
+            plan = self._plans[target]
+            expected = always_pending(self._prepared, plan, changes, unchecked, unpredictable)
             failure = visit.failed_applies.get(name, "")
             observation.add_drift(name, changes, expected, event.halts, failure)
             if self._applies.is_due(target):

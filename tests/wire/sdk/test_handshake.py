@@ -41,6 +41,7 @@ EXTENSIONS = [
         "mask",
         "input",
         "unix-forward",
+        "outcomes",
     )
 ]
 MARKER = Path(__file__).resolve().parents[3] / "plugins" / "preflight-plugin-marker_file"

@@ -80,7 +80,7 @@ class SingleReporter:
         self._record_check(result)
         if result.needs_change:
             self._status = "changed"
-            self._message = self._report.predicted_change(result.message or "would change")
+            self._message = self._report.predicted_change(result, result.message or "would change")
             self._report.unapplied |= touches_of(result.changes)
         elif result.cannot_tell:
             self._status = "skipped"

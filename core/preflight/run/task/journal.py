@@ -135,7 +135,8 @@ class TaskJournal:
             await context.state.before_check(context.target.name, spec.key, items, paths)
 
     def item_queued(self, check: ItemResult) -> None:
-        self._needed_changes[check.index] = hash(tuple(check.changes))
+        if not check.cannot_predict:
+            self._needed_changes[check.index] = hash(tuple(check.changes))
 
     async def begin_apply(self, to_apply: Sequence[int]) -> None:
         """Save the triggers and guard paths, and emit the basis and claims. Raises if not saved."""
@@ -180,7 +181,10 @@ class TaskJournal:
             self.untouched.add(result.index)
         if failure is None or isinstance(failure, ReviewError):
             return
-        if isinstance(failure, NotStartedError):
+        if failure.has_changed is not None:
+            if failure.has_changed:
+                self._report.record_change()
+        elif isinstance(failure, NotStartedError):
             if not self.is_half_applied(result.index):
                 self._report.never_started.add(result.index)
         elif failure.reason not in INTERRUPTED:  # after those, the state assumes a change anyway
@@ -189,7 +193,7 @@ class TaskJournal:
     def _came_before_change(self, failure: PreflightError) -> bool:
         """Return whether the failure of an item's apply shows that the item has changed nothing."""
         spec = self._inputs.spec
-        if isinstance(failure, NotStartedError):
+        if isinstance(failure, NotStartedError) or failure.has_changed is False:
             return True
         if isinstance(failure, WarningError) and failure.name == Warn.OWNER_NOT_KEPT:
             return False  # it stops one write, which may follow others
@@ -220,13 +224,21 @@ class TaskJournal:
 
     async def _is_unchanged(self, index: int, ctx: TaskContext) -> bool:
         """Return whether an item still needs exactly the changes that it needed at first."""
+        if index not in self._needed_changes:  # its check could not predict them
+            return False
         module = self._context.modules.get(self._inputs.spec.module)
         quiet = replace(
-            ctx, output=_discard, on_result=_discard, after_failure=False, trusts_guard_path=True
+            ctx,
+            output=_discard,
+            on_result=_discard,
+            after_failure=False,
+            apply_follows=False,
+            trusts_guard_path=True,
         )
         with suppress(PreflightError):
             check = await module.check(self._inputs.items.args(index), quiet)
-            return check.needs_change and hash(tuple(check.changes)) == self._needed_changes[index]
+            is_same = hash(tuple(check.changes)) == self._needed_changes[index]
+            return check.needs_change and is_same and not check.cannot_predict
         return False
 
     def _guard_paths(self, indexes: Iterable[int]) -> dict[int, str]:

@@ -82,7 +82,7 @@ class LoopReporter:
             self._fail(index, result.failure, provisional=result.provisional)
         elif result.needs_change:
             self._report.unapplied |= touches_of(changes)
-            message = self._report.predicted_change(message)
+            message = self._report.predicted_change(result, message)
             self._finish_item(index, "changed", message=message, facts=facts, changes=changes)
         elif result.cannot_tell:
             self._skip_undecided(result)

@@ -71,6 +71,13 @@ class TaskResults:
         self._messages: dict[int, str] = {}
         self._data: dict[int, dict[str, object]] = {}
         self._recorded_bytes = 0
+        self.is_open_by_item: dict[int, bool] = {}
+        """For each item that a dry run would apply, whether it may turn out to change nothing."""
+
+    @property
+    def is_open(self) -> bool:
+        """Whether a dry run would apply the task, but has not predicted a change of any item."""
+        return bool(self.is_open_by_item) and all(self.is_open_by_item.values())
 
     def record(self, index: int, message: str, data: dict[str, object]) -> None:
         """Keep what a plugin has answered. An apply adds to what its check said."""
@@ -119,7 +126,11 @@ class TaskResults:
             )
             for index, item_status in enumerate(items)
         ]
-        fields = _status_fields(status) | self._unpredictable(status) | {"results": results}
+        fields = (
+            _status_fields(status)
+            | self._unpredictable(status, is_open=self.is_open)
+            | {"results": results}
+        )
         for index in changed_earlier:
             results[index] = results[index].replace(changed=True)
             fields["changed"] = True
@@ -162,7 +173,7 @@ class TaskResults:
             | output
             | self.readings.get(index, {})
             | self._plugin_fields(status, index)
-            | self._unpredictable(status)
+            | self._unpredictable(status, is_open=self.is_open_by_item.get(index, False))
         )
 
     def _plugin_fields(self, status: str, index: int) -> dict[str, object]:
@@ -177,7 +188,7 @@ class TaskResults:
             return {"message": UNKNOWN, "data": known}
         return {"message": self._messages.get(index, ""), "data": data}
 
-    def _unpredictable(self, status: str) -> dict[str, object]:
+    def _unpredictable(self, status: str, *, is_open: bool) -> dict[str, object]:
         """Return the fields that depend on an apply that a dry run left out.
 
         For a command that has not run, these include whatever depends on ``changed_when`` or
@@ -186,7 +197,7 @@ class TaskResults:
         if not self._dry_run or status != "changed":
             return {}
         names: list[str] = [*OUTPUT_FIELDS] if self._is_command else []
-        if self.spec.changed_when is not None:
+        if self.spec.changed_when is not None or is_open:
             names.append("changed")
         if self.spec.tolerates_failure:
             names += ["changed", "failed"]
@@ -219,6 +230,8 @@ class HealthCheckPlugin:
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         check = await self._module.check(args, ctx)
+        if check.cannot_predict and not check.changes:  # which is no finding
+            raise ModuleError(check.message or "the plugin cannot tell without an apply")
         if check.needs_change:
             raise ModuleError(check.message or "the plugin would make a change", Reason.UNHEALTHY)
         return check

@@ -29,7 +29,8 @@ from preflight.events import (
     TaskStarted,
 )
 from preflight.events.masking.credentials import without_credentials
-from preflight.interfaces.effects import Touch
+from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
+from preflight.interfaces.module import ItemResult
 from preflight.project.actions.remote import is_remote
 from preflight.project.playbook.model import Action, Playbook, TaskSpec
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
@@ -235,11 +236,18 @@ class TaskReport:
             facts = facts_of(self._context.mask(message))
         return replace(facts, command=self.displayed(facts.command)) if facts.command else facts
 
-    def predicted_change(self, message: str) -> str:
-        """Explain a change that a dry run predicts although ``changed_when`` is false.
+    def predicted_change(self, result: ItemResult, message: str) -> str:
+        """Note a change that a dry run leaves out, and add to its message what is uncertain.
 
         A review has hashed the check's own message by now, so this changes no fingerprint.
         """
+        is_open = result.cannot_predict and not result.changes
+        self._results.is_open_by_item[result.index] = is_open
+        if is_open:
+            return ": ".join(filter(None, ["cannot be predicted", result.message]))
+        if result.cannot_predict:
+            self.unapplied.add(CHANGES_ANYTHING)
+            return "; ".join(filter(None, [result.message, "the rest cannot be predicted"]))
         if self._context.dry_run and self._spec.changed_when is False:
             return f"{message}; {_READ_ONLY_ADVICE}"
         return message
@@ -318,6 +326,7 @@ class TaskReport:
                 sources_changed=self.sources_changed,
                 partly_applied=self.is_partly_applied,
                 changed_nothing=self.changed_nothing and not (has_succeeded or self._made_change),
+                cannot_predict=self._results.is_open,
                 never_started=self._spec.for_each is None and bool(self.never_started),
                 lost_commands=sorted(self.lost_commands),
                 needs_restart=self.needs_restart,

@@ -229,7 +229,8 @@ class TaskRun:
         if isinstance(stop.result, ApplyResult):
             message = stop.result.message or "finished before the cancel"
             self.report.needs_restart = stop.result.needs_restart
-            return self.report.finished("changed", message=message, facts=stop.result.message_facts)
+            status: Status = "changed" if stop.result.changed else "ok"
+            return self.report.finished(status, message=message, facts=stop.result.message_facts)
 
         # The task's own timeout is a failure. The timeout of an enclosing scope is a cancel.
         by_timeout = stop.request.by == "timeout"

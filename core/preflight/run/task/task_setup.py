@@ -122,10 +122,13 @@ class TaskSetup(msgspec.Struct, frozen=True, kw_only=True):
         """Return the context of the whole task. :meth:`item_context` completes it for an item."""
         context, spec, items = self.context, self.spec, self.inputs.items
         folders = spec.folders(context.playbook)
+        dry_run = context.dry_run or context.only_checks
+        is_diff_read = self.review.is_enforced or context.on_checked is not None
         return TaskContext(
             target=context.target,
             emit=context.emit,
-            dry_run=context.dry_run or context.only_checks,
+            dry_run=dry_run,
+            apply_follows=not (dry_run or is_diff_read or spec.is_health),
             unapplied=self.unapplied,
             mask=context.mask,
             transfers=context.transfers,

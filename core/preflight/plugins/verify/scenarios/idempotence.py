@@ -1,4 +1,4 @@
-"""Scenarios for idempotence and for recovery after a kill."""
+"""Scenarios for idempotence, for reported outcomes, and for recovery after a kill."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ import json
 from collections.abc import Sequence
 
 from preflight.events.masking.excerpts import excerpt
-from preflight.plugins.extensions import DEVICE
-from preflight.plugins.protocol import DeviceInfo
+from preflight.plugins.extensions import DEVICE, OUTCOMES
+from preflight.plugins.protocol import DeviceInfo, Response
+from preflight.plugins.results import read_outcome
 from preflight.plugins.verify.conversation import (
     CallOutcome,
     ConformanceError,
@@ -50,12 +51,12 @@ def record_baseline(kit: Kit) -> None:
         applied = _succeed(conversation, kit, "apply")
         state = kit.state()
         scripts = kit.target.scripts.finished(kit.target.writes())
-        still_needs_change = _succeed(conversation, kit, "check").result["needs_change"]
+        still_needs_change = _predicts_change(_succeed(conversation, kit, "check"), kit)
         is_watched = _is_device(kit) or (kit.target.is_real and state is not None)
         kit.baseline = Baseline(
             check_ops=checked.op_count,
             apply_ops=applied.op_count,
-            still_needs_change=still_needs_change is True,
+            still_needs_change=still_needs_change,
             state=state,
             scripts=scripts,
             is_unobserved=not (checked.op_count or applied.op_count or is_watched),
@@ -95,6 +96,32 @@ def apply_again(kit: Kit) -> None:
         _succeed(conversation, kit, "apply")
         if changed := _difference(before, kit.state()):
             raise ConformanceError(f"the second apply changed {changed}")
+
+
+def outcomes(kit: Kit) -> None:
+    """Check and apply as a plain apply does, and compare the answers with the target."""
+    if not kit.offers(OUTCOMES):
+        raise NotApplicableError(f"the plugin does not offer {OUTCOMES}")
+    with kit.ready() as conversation:
+        before = kit.state()
+        checked = _succeed(conversation, kit, "check", apply_follows=True).result
+        if changed := _difference(before, kit.state()):
+            raise ConformanceError(f"check with apply_follows changed {changed}")
+        applied = _succeed(conversation, kit, "apply").result
+        for method, result in (("check", checked), ("apply", applied)):
+            try:
+                read_outcome(
+                    Response(
+                        changed=result.get("changed"), cannot_predict=result.get("cannot_predict")
+                    )
+                )
+            except ValueError as exc:
+                raise ConformanceError(f"the result of {method}: {exc}") from exc
+        changed = _difference(before, kit.state())
+        if changed and not checked["needs_change"]:
+            raise ConformanceError(f"check with apply_follows missed the change of {changed}")
+        if changed and applied.get("changed") is False:
+            raise ConformanceError(f"apply answered changed: false, but changed {changed}")
 
 
 def killed_anywhere(kit: Kit) -> None:
@@ -150,24 +177,26 @@ def recover(conversation: Conversation, kit: Kit, point: InterruptPoint) -> None
         _succeed(conversation, kit, "apply", interrupted=interrupted)
     if changed := _difference(baseline.state, kit.state()):
         raise ConformanceError(f"the next run differs from an uninterrupted one in: {changed}")
-    if (
-        _succeed(conversation, kit, "check").result["needs_change"]
-        is not baseline.still_needs_change
-    ):
+    if _predicts_change(_succeed(conversation, kit, "check"), kit) != baseline.still_needs_change:
         raise ConformanceError("the next run's final check differs from an uninterrupted run's")
 
 
-def _succeed(
-    conversation: Conversation, kit: Kit, method: str, *, interrupted: bool = False
-) -> CallOutcome:
-    flag = {"interrupted": True} if interrupted else {}
-    outcome = conversation.call(method, {**kit.params, **flag})
+def _succeed(conversation: Conversation, kit: Kit, method: str, **flags: bool) -> CallOutcome:
+    set_flags = {name: True for name, is_set in flags.items() if is_set}
+    outcome = conversation.call(method, {**kit.params, **set_flags})
     if outcome.error:
         raise ConformanceError(f"{method} failed: {outcome.error}", conversation.log.frames)
     if method == "check" and not isinstance(outcome.result.get("needs_change"), bool):
         message = f"expected a boolean needs_change, got {excerpt(json.dumps(outcome.result), 300)}"
         raise ConformanceError(message, conversation.log.frames)
     return outcome
+
+
+def _predicts_change(check: CallOutcome, kit: Kit) -> bool:
+    """Return whether a check has found work. If it cannot predict, only its changes count."""
+    if kit.offers(OUTCOMES) and check.result.get("cannot_predict") is True:
+        return bool(check.result.get("changes"))
+    return check.result["needs_change"] is True
 
 
 def _is_device(kit: Kit) -> bool:
@@ -195,5 +224,6 @@ SCENARIOS: dict[str, Scenario] = {
     _READ_ONLY_ID: check_is_read_only,
     "V2-IM-03": converges,
     "V2-IM-04": apply_again,
+    "V2-EX-08": outcomes,
     "V2-KO-01": killed_anywhere,
 }
