@@ -204,7 +204,7 @@ def test_an_apply_without_a_change_drops_the_diff_of_its_check(site):
 
 def test_a_health_check_that_cannot_predict_is_no_finding(site):
     check = "CheckResult(not ctx.apply_follows, cannot_predict=not ctx.apply_follows)"
-    write(site.folder, probe(name="Tool"), health=[probe(check, name="Works", timeout=1)])
+    write(site.folder, probe(name="Tool"), health=[probe(check, name="Works", timeout="1s")])
     outcome = preflight(site.folder, "health", "site.yml", "--output", "json")
     assert '"unknown"' in outcome.out
     assert '"unhealthy"' not in outcome.out
@@ -240,8 +240,8 @@ def test_exec_reports_whether_the_module_changed_anything(site):
         "json",
         "--module",
         "tool",
-        "--param",
-        f"path={site.folder}/",
+        "--params",
+        json.dumps({"path": f"{site.folder}/"}),
     )
     for flags, status in [((), "changed"), (["--apply"], "changed"), (["--apply"], "ok")]:
         [result] = events(preflight(site.folder, *command, *flags), "task_finished")
