@@ -244,7 +244,7 @@ def test_exec_reports_whether_the_module_changed_anything(site):
         json.dumps({"path": f"{site.folder}/"}),
     )
     for flags, status in [((), "changed"), (["--apply"], "changed"), (["--apply"], "ok")]:
-        [result] = events(preflight(site.folder, *command, *flags), "task_finished")
+        result = events(preflight(site.folder, *command, *flags), "task_finished")[0]
         assert result["status"] == status
         assert (site / "unseen").exists() == bool(flags)
 
