@@ -12,6 +12,7 @@ from preflight_sdk.editor import FileEditor
 from preflight_sdk.errors import (
     Cancelled,
     CommandFailed,
+    ConnectionLost,
     Denied,
     HandleError,
     InvalidParams,
@@ -24,10 +25,13 @@ from preflight_sdk.results import (
     ApplyResult,
     Change,
     CheckResult,
+    Finding,
+    Inventory,
     Item,
     RunInfo,
     RunResult,
     TargetInfo,
+    ValidateResult,
 )
 from preflight_sdk.serve import serve
 
@@ -37,12 +41,15 @@ __all__ = [
     "Change",
     "CheckResult",
     "CommandFailed",
+    "ConnectionLost",
     "Context",
     "Denied",
     "FileEditor",
+    "Finding",
     "Handle",
     "HandleError",
     "InvalidParams",
+    "Inventory",
     "Item",
     "MessageTooLarge",
     "NotFound",
@@ -50,5 +57,6 @@ __all__ = [
     "RunInfo",
     "RunResult",
     "TargetInfo",
+    "ValidateResult",
     "serve",
 ]

@@ -13,6 +13,7 @@ from preflight_sdk.errors import (
     OP_FAILED,
     TOO_LARGE,
     Cancelled,
+    ConnectionLost,
     Denied,
     HandleError,
     MessageTooLarge,
@@ -359,7 +360,8 @@ def _failure(error: object) -> HandleError:
         return MessageTooLarge(message)
     data = members.get("data")
     kind = str(data.get("kind")) if isinstance(data, dict) else ""  # pyright: ignore[reportUnknownMemberType, reportUnknownArgumentType]
-    failure = {"not_found": NotFound, "denied": Denied}.get(kind, HandleError)
+    failures = {"not_found": NotFound, "denied": Denied, "connection_lost": ConnectionLost}
+    failure = failures.get(kind, HandleError)
     return failure(message, code if isinstance(code, int) else OP_FAILED)
 
 

@@ -10,7 +10,7 @@ from time import sleep
 
 from preflight_sdk.errors import Cancelled
 from preflight_sdk.process import INTERRUPT_SIGNAL, interrupt_thread
-from preflight_sdk.results import RunInfo
+from preflight_sdk.results import Inventory, RunInfo
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 
 
 _NO_RUN = RunInfo()
+_NO_INVENTORY = Inventory()
 
 _RETRY_S = 0.02
 
@@ -64,6 +65,8 @@ class Context:
     ``interrupted`` says that an earlier apply of this task or item may have stopped halfway.
     ``apply_follows`` says that nobody reads this check's diff, and that ``apply`` is called next if
     the check asks for it.
+    ``inventory`` describes the target, for a plugin with ``needs_inventory``. In ``validate``,
+    ``unknown_params`` names the params that still contain a template or a secret's reference.
     """
 
     def __init__(
@@ -79,6 +82,7 @@ class Context:
         interrupted: bool = False,
         apply_follows: bool = False,
         cache_dir: Path | None = None,
+        inventory: Inventory = _NO_INVENTORY,
     ) -> None:
         self._mutex: Lock = Lock() if parent is None else parent._mutex
         self._set = False
@@ -94,6 +98,8 @@ class Context:
         self.become = become
         self.interrupted = interrupted
         self.apply_follows = apply_follows
+        self.inventory = inventory
+        self.unknown_params: frozenset[str] = frozenset()
         self._cache_dir = cache_dir
         # What the call has seen of the target, which may explain an exception.
         self.files_read: set[str] = set()
@@ -206,6 +212,7 @@ class Context:
             interrupted=self.interrupted,
             apply_follows=self.apply_follows,
             cache_dir=self._cache_dir,
+            inventory=self.inventory,
         )
         with self._mutex:
             if not self._set:

@@ -18,9 +18,11 @@ from preflight_sdk.handlers import (
     describe,
     outcome_of,
     show_traceback,
+    validation_of,
+    validator_of,
 )
 from preflight_sdk.protocol import error_frame, notification, result_frame
-from preflight_sdk.results import RunInfo
+from preflight_sdk.results import Inventory, RunInfo, strings_in
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -39,8 +41,8 @@ if TYPE_CHECKING:
 
         Optional members are ``start(ctx, info)``, called during the handshake; ``configure(ctx,
         config)``, called once after it; the dataclasses ``params`` and ``config``, or the dicts
-        ``params_schema`` and ``config_schema``; ``check_batch`` and ``apply_batch``; and
-        ``supports_become``.
+        ``params_schema`` and ``config_schema``; ``check_batch`` and ``apply_batch``;
+        ``validate(ctx, args)``; ``needs_inventory``; and ``supports_become``.
         """
 
         @property
@@ -119,6 +121,10 @@ class Dispatcher:
         self._sources = {name: _schema_source(self.module, name) for name in ("params", "config")}
         self.start: Callable[..., object] | None = getattr(self.module, "start", None)
         become = [protocol.BECOME] if getattr(self.module, "supports_become", False) else []
+        if getattr(self.module, "needs_inventory", False):
+            capabilities = (*capabilities, protocol.INVENTORY)
+        if validator_of(self.module) is not None:
+            capabilities = (*capabilities, protocol.VALIDATE)
         self.capabilities = tuple(dict.fromkeys((*protocol.EXTENSIONS, *become, *capabilities)))
         self.limit = limit
         self.opening = False
@@ -186,6 +192,11 @@ class Dispatcher:
                 call.ctx.become = str(_object(params.get("become"), "become").get("user") or "")
             if call.ctx.has_capability(protocol.OUTCOMES):
                 call.ctx.apply_follows = params.get("apply_follows") is True
+            if call.ctx.has_capability(protocol.INVENTORY):
+                inventory = _object(params.get("inventory"), "inventory")
+                call.ctx.inventory = Inventory.from_wire(inventory)
+            if call.method == "validate":
+                return self._validate(call.ctx, params)
             if call.method == "configure":
                 return self._configure(call, params)
             if call.method in protocol.OPTIONAL_METHODS:
@@ -204,6 +215,13 @@ class Dispatcher:
             )
         finally:
             handle.end()
+
+    def _validate(self, ctx: Context, params: Args) -> Outcome:
+        ctx.config = _object(params.get("config"), "config")
+        ctx.unknown_params = frozenset(strings_in(params.get("unknown_params")))
+        args = _object(params.get("args"), "args")
+        result, error = attempt(ctx, lambda: validation_of(self.module, ctx, args).to_wire())
+        return {"error": error} if error is not None else _object(result, "the result")
 
     def _configure(self, call: Call, params: Args) -> Outcome:
         """Store the run data and config, unless the plugin's ``configure`` hook rejects them."""

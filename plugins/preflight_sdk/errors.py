@@ -51,6 +51,10 @@ class Denied(HandleError):
     """The account may not read or write the file, which may well exist."""
 
 
+class ConnectionLost(HandleError):
+    """The target cannot be reached. An operation that was running may or may not have finished."""
+
+
 class CommandFailed(HandleError):
     """A script that was run with ``check=True`` exited with another code than 0.
 

@@ -18,6 +18,7 @@ from preflight_sdk.context import CleanupContext, Context
 from preflight_sdk.errors import (
     Cancelled,
     CommandFailed,
+    ConnectionLost,
     HandleError,
     MessageTooLarge,
     NotFound,
@@ -26,6 +27,7 @@ from preflight_sdk.errors import (
 )
 from preflight_sdk.forward import forwarded, path_as_string
 from preflight_sdk.protocol import (
+    ACCOUNTS,
     COPY,
     FILE_ERRORS,
     FILES,
@@ -33,6 +35,7 @@ from preflight_sdk.protocol import (
     FORWARD,
     INPUT,
     MASKING,
+    RECONNECT,
     RESULTS,
     STREAM,
     UNIX_FORWARD,
@@ -68,6 +71,7 @@ _MAX_CHUNK_BYTES = 3 << 20  # 4 MiB of base64: efficient, but light on memory
 _ENVELOPE_BYTES = 1024
 _READ_BYTES = 1 << 20
 _PROGRESS_S = 0.1
+_RECONNECT_PAUSE_S = 1.0
 
 
 def _working_dir() -> str:
@@ -86,6 +90,9 @@ class Handle:
     Operations run one at a time; other threads wait. Each accepts a ``timeout`` in seconds. After
     cancellation, operations raise Cancelled and start nothing, unless they are clean-up: in a
     ``finally`` block, or while Cancelled is being handled.
+
+    In a task with ``become``, operations run as its account. With ``as_login``, one runs as the
+    account that logged in instead, and with ``as_user`` as that user, through the task's sudo.
     """
 
     def __init__(
@@ -119,6 +126,8 @@ class Handle:
         env: Mapping[str, str] | None = None,
         check: bool = False,
         stream: bool = False,
+        as_login: bool = False,
+        as_user: str = "",
         timeout: float | None = None,
     ) -> RunResult:
         """Run a script in the target's native shell.
@@ -134,6 +143,7 @@ class Handle:
         params: dict[str, object] = {"script": script, **_command_input(stdin, env or {})}
         if (stdin or env) and not self._ctx.has_capability(INPUT):
             raise HandleError(f"stdin and env need a host with {INPUT}: upgrade preflight-tui")
+        params |= self._account(as_login, as_user)
         is_live = stream and self._ctx.has_capability(STREAM)
         if is_live:
             params["stream"] = True
@@ -170,6 +180,8 @@ class Handle:
         mode: int | str | None = None,
         owner: int | str | None = None,
         group: int | str | None = None,
+        as_login: bool = False,
+        as_user: str = "",
         timeout: float | None = None,
     ) -> None:
         """Write a file on the target from bytes or a binary file.
@@ -183,7 +195,21 @@ class Handle:
         permissions = _permissions("put_file", mode, owner, group)
         if permissions:
             self._require_permissions()
-        upload(self._port, fspath(path), data, self._operation_ctx(), timeout, permissions)
+        members = {**permissions, **self._account(as_login, as_user)}
+        upload(self._port, fspath(path), data, self._operation_ctx(), timeout, members)
+
+    def _account(self, as_login: bool, as_user: str) -> dict[str, object]:
+        """Return the members that choose an operation's account, if that is not the task's."""
+        if as_login and as_user:
+            raise TypeError("pass either as_login or as_user")
+        if as_user and not self._ctx.become:
+            raise HandleError(f"to act as {as_user}, the task needs 'become: true'")
+        if (as_user or ("" if as_login else self._ctx.become)) == self._ctx.become:
+            return {}
+        if not self._ctx.has_capability(ACCOUNTS):
+            problem = f"as_login and as_user need a host with {ACCOUNTS}"
+            raise HandleError(f"{problem}: upgrade preflight-tui")
+        return {"as_user": as_user} if as_user else {"as_login": True}
 
     def _require_permissions(self) -> None:
         if not self._ctx.has_capability(FILES):
@@ -195,6 +221,8 @@ class Handle:
         source: str | PathLike[str],
         names: Iterable[str] | None = None,
         *,
+        as_login: bool = False,
+        as_user: str = "",
         timeout: float | None = None,
     ) -> None:
         """Create a directory on the target from the local directory ``source``.
@@ -212,17 +240,31 @@ class Handle:
         relative_paths = list_files(root) if names is None else list(names)
         if self._ctx.has_capability(FOLDERS):
             params: dict[str, object] = {"path": path, "source": root, "names": relative_paths}
-            self._request("put_folder", params, timeout)
+            self._request("put_folder", params | self._account(as_login, as_user), timeout)
         else:
             for name in relative_paths:
                 with open(f"{root}/{name}", "rb") as file:
-                    self.put_file(f"{path}/{name}", file, timeout=timeout)
+                    self.put_file(
+                        f"{path}/{name}", file, as_login=as_login, as_user=as_user, timeout=timeout
+                    )
         if names is None and self._ctx.has_capability(COPY):
             for suffix in _folders_without_files(root, relative_paths):
-                self.copy(f"{path}{suffix}", root + suffix, timeout=timeout)
+                self.copy(
+                    f"{path}{suffix}",
+                    root + suffix,
+                    as_login=as_login,
+                    as_user=as_user,
+                    timeout=timeout,
+                )
 
     def get_file(
-        self, path: str | PathLike[str], *, into: Sink | None = None, timeout: float | None = None
+        self,
+        path: str | PathLike[str],
+        *,
+        into: Sink | None = None,
+        as_login: bool = False,
+        as_user: str = "",
+        timeout: float | None = None,
     ) -> bytes:
         """Return a target file's content, or write it to ``into`` and return empty bytes.
 
@@ -231,27 +273,34 @@ class Handle:
         """
         self._require_open()
         self._ctx.files_read.add(fspath(path))
+        account = self._account(as_login, as_user)
         try:
-            return download(self._port, fspath(path), self._operation_ctx(), timeout, into)
+            return download(self._port, fspath(path), self._operation_ctx(), timeout, into, account)
         except HandleError:
             self._ctx.saw_failure = True
             raise
 
     def get_optional_file(
-        self, path: str | PathLike[str], *, timeout: float | None = None
+        self,
+        path: str | PathLike[str],
+        *,
+        as_login: bool = False,
+        as_user: str = "",
+        timeout: float | None = None,
     ) -> bytes | None:
         """Return a target file's content, or None if it does not exist. Raises HandleError.
 
         Unlike catching NotFound, this also works on hosts without ``preflight-tui/file-errors``.
         """
         try:
-            return self.get_file(path, timeout=timeout)
+            return self.get_file(path, as_login=as_login, as_user=as_user, timeout=timeout)
         except NotFound:
             return None
         except HandleError:
             if self._ctx.has_capability(FILE_ERRORS):
                 raise
-            if self.run_command(_exists_script(fspath(path), self._info), timeout=timeout).ok:
+            exists = _exists_script(fspath(path), self._info)
+            if self.run_command(exists, as_login=as_login, as_user=as_user, timeout=timeout).ok:
                 raise
             return None
 
@@ -264,6 +313,8 @@ class Handle:
         owner: int | str | None = None,
         group: int | str | None = None,
         delete: bool = False,
+        as_login: bool = False,
+        as_user: str = "",
         timeout: float | None = None,
     ) -> list[Change]:
         """Make ``path`` on the target equal a file or folder on the controller; return the changes.
@@ -272,7 +323,8 @@ class Handle:
         an interrupted transfer resumes. ``delete`` removes what a source folder lacks. Raises
         HandleError, also on a host without ``preflight-tui/copy``.
         """
-        return self._copy("copy", path, source, mode, owner, group, delete, timeout)
+        account = self._account(as_login, as_user)
+        return self._copy("copy", path, source, mode, owner, group, delete, account, timeout)
 
     def compare(
         self,
@@ -283,13 +335,16 @@ class Handle:
         owner: int | str | None = None,
         group: int | str | None = None,
         delete: bool = False,
+        as_login: bool = False,
+        as_user: str = "",
         timeout: float | None = None,
     ) -> list[Change]:
         """Return the changes that :meth:`copy` would make. A review then binds the source.
 
         Without ``source``, only the permissions of the file ``path`` are compared.
         """
-        return self._copy("compare", path, source, mode, owner, group, delete, timeout)
+        account = self._account(as_login, as_user)
+        return self._copy("compare", path, source, mode, owner, group, delete, account, timeout)
 
     def _copy(
         self,
@@ -300,11 +355,12 @@ class Handle:
         owner: int | str | None,
         group: int | str | None,
         delete: bool,
+        account: dict[str, object],
         timeout: float | None,
     ) -> list[Change]:
         if not self._ctx.has_capability(COPY):
             raise HandleError(f"{method} needs a host with {COPY}: upgrade it, or use put_file")
-        params: dict[str, object] = {"path": fspath(path)}
+        params: dict[str, object] = {"path": fspath(path), **account}
         if source is None:
             self._require_permissions()
         elif not fspath(source):  # it would mean a whole folder
@@ -320,6 +376,26 @@ class Handle:
             params["index"] = self._index
         changes: list[dict[str, str]] = self._request(method, params, timeout).get("changes") or []  # type: ignore[assignment]
         return [Change(entry["path"], entry.get("before"), entry.get("after")) for entry in changes]
+
+    def reconnect(self, *, wait: float = 0, timeout: float | None = None) -> None:
+        """Log in again, so that later operations have the login's current groups.
+
+        While the target does not answer, keep trying for ``wait`` seconds, and then raise
+        ConnectionLost. Raises HandleError on a host without ``preflight-tui/reconnect``.
+        """
+        if not self._ctx.has_capability(RECONNECT):
+            raise HandleError(f"reconnect needs a host with {RECONNECT}: upgrade preflight-tui")
+        deadline = monotonic() + wait
+        while True:
+            try:
+                self._request("reconnect", {}, timeout)
+                return
+            except (ConnectionLost, OpTimeout):
+                if monotonic() >= deadline:
+                    raise
+            ctx = self._operation_ctx()
+            ctx.wait(min(_RECONNECT_PAUSE_S, deadline - monotonic()))
+            ctx.raise_if_cancelled()
 
     def mask(self, text: str) -> None:
         """Mask a secret that the plugin has obtained by itself, from now until the run ends.
@@ -399,7 +475,9 @@ class Handle:
             self._progress = step, now
             self._port.progress(done, total, str(unit))
 
-    def run_cleanup(self, script: str, *, timeout: float = 10.0) -> bool:
+    def run_cleanup(
+        self, script: str, *, as_login: bool = False, as_user: str = "", timeout: float = 10.0
+    ) -> bool:
         """Run a script that a cancel does not stop. Return whether it exited with 0.
 
         ``timeout`` is the limit without a cancel. After one, the script has only the rest of the
@@ -407,7 +485,8 @@ class Handle:
         """
         self._require_open()
         try:
-            wire = self._port.request("run_command", {"script": script}, self._cleanup_ctx, timeout)
+            params = {"script": script, **self._account(as_login, as_user)}
+            wire = self._port.request("run_command", params, self._cleanup_ctx, timeout)
         except (HandleError, Cancelled):
             return False
         return wire.get("exit_code", 0) == 0
@@ -506,14 +585,14 @@ def upload(
     data: bytes | Reader,
     ctx: Context,
     timeout: float | None,
-    permissions: dict[str, str] | None = None,
+    options: Mapping[str, object] | None = None,
 ) -> None:
     """Write a file on the target. Raises HandleError or MessageTooLarge."""
-    permissions = permissions or {}
+    options = options or {}
     if isinstance(data, bytes | bytearray | memoryview):
         if not port.has_chunks or len(data) <= _capacity(port, path):
             port.request(
-                "put_file", {"path": path, "data": _encode_data(data), **permissions}, ctx, timeout
+                "put_file", {"path": path, "data": _encode_data(data), **options}, ctx, timeout
             )
             return
         data = BytesIO(data)
@@ -521,25 +600,30 @@ def upload(
     head = _read(data, max_bytes + 1)
     if len(head) <= max_bytes:
         port.request(
-            "put_file", {"path": path, "data": _encode_data(head), **permissions}, ctx, timeout
+            "put_file", {"path": path, "data": _encode_data(head), **options}, ctx, timeout
         )
     elif port.has_chunks:
-        _put_chunks(port, path, _PrefixedReader(head, data), port.turn(ctx, timeout), permissions)
+        _put_chunks(port, path, _PrefixedReader(head, data), port.turn(ctx, timeout), options)
     else:
         size = len(head) + _count(data)
         raise MessageTooLarge(too_large("put_file", (size + 2) // 3 * 4, port.limit))
 
 
 def download(
-    port: Port, path: str, ctx: Context, timeout: float | None, into: Sink | None
+    port: Port,
+    path: str,
+    ctx: Context,
+    timeout: float | None,
+    into: Sink | None,
+    account: dict[str, object],
 ) -> bytes:
     """Return a target file's content, or write it to ``into``. Raises HandleError."""
     parts: list[bytes] = []
     write = parts.append if into is None else into.write
     if port.has_chunks:
-        _get_chunks(port, path, write, port.turn(ctx, timeout))
+        _get_chunks(port, path, write, port.turn(ctx, timeout), account)
     else:
-        write(_decode_data(port.request("get_file", {"path": path}, ctx, timeout)))
+        write(_decode_data(port.request("get_file", {"path": path, **account}, ctx, timeout)))
     return b"".join(parts)
 
 
@@ -576,7 +660,7 @@ def _folders_without_files(root: str, files: list[str]) -> list[str]:
 
 
 def _put_chunks(
-    port: Port, path: str, data: Reader, turn: Turn, permissions: dict[str, str]
+    port: Port, path: str, data: Reader, turn: Turn, options: Mapping[str, object]
 ) -> None:
     size = _chunk_size(port, path)
     offset = 0
@@ -584,7 +668,7 @@ def _put_chunks(
         chunk = _read(data, size)
         while chunk:
             next_chunk = _read(data, size)
-            members = {"offset": offset, "final": not next_chunk, **permissions}
+            members = {"offset": offset, "final": not next_chunk, **options}
             turn.request("put_file", {"path": path, "data": _encode_data(chunk), **members})
             offset += len(chunk)
             chunk = next_chunk
@@ -592,13 +676,15 @@ def _put_chunks(
         turn.end()
 
 
-def _get_chunks(port: Port, path: str, write: Callable[[bytes], object], turn: Turn) -> None:
+def _get_chunks(
+    port: Port, path: str, write: Callable[[bytes], object], turn: Turn, account: dict[str, object]
+) -> None:
     size = _chunk_size(port, path)
     offset, ended = 0, False
     try:
         while not ended:
             members: dict[str, object] = {"path": path, "offset": offset, "max_bytes": size}
-            wire = turn.request("get_file", members)
+            wire = turn.request("get_file", members | account)
             data = _decode_data(wire)
             offset += len(data)
             ended = wire.get("eof") is True

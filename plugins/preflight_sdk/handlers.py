@@ -13,7 +13,7 @@ from preflight_sdk.codec import Raw, encode
 from preflight_sdk.errors import Cancelled, HandleError, InvalidParams, MessageTooLarge, too_large
 from preflight_sdk.protocol import OUTCOMES, notification
 from preflight_sdk.protocol import RESULTS as DETAILS
-from preflight_sdk.results import ApplyResult, CheckResult, Item, outcome_members
+from preflight_sdk.results import ApplyResult, CheckResult, Item, ValidateResult, outcome_members
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -86,6 +86,31 @@ def outcome_of(
     if error is not None:
         return {**failed(method, error), **cause}
     return wire_of(method, result, ctx, diff=diff)
+
+
+def validator_of(module: object) -> Callable[..., object] | None:
+    """Return a plugin's ``validate(ctx, args)``. A helper of that name has other parameters."""
+    method: Callable[..., object] | None = getattr(module, "validate", None)
+    if not callable(method):
+        return None
+    from inspect import signature  # slows startup, and few plugins need it
+
+    names = [name.lstrip("_") for name in signature(method).parameters]
+    return method if len(names) == 2 and names[0] == "ctx" else None
+
+
+def validation_of(module: object, ctx: Context, args: dict[str, object]) -> ValidateResult:
+    """Call ``validate``. It may also return None, or raise InvalidParams for one error."""
+    validate = validator_of(module)
+    if validate is None:
+        raise TypeError("the plugin has no method validate(ctx, args)")
+    try:
+        result = validate(ctx, args)
+    except InvalidParams as exc:
+        return ValidateResult(errors=[str(exc)])
+    if result is not None and not isinstance(result, ValidateResult):
+        raise TypeError(f"validate returned {type(result).__name__}, not ValidateResult")
+    return result or ValidateResult()
 
 
 def _cause_of(exc: BaseException, ctx: Context) -> dict[str, object]:

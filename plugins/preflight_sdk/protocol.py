@@ -28,6 +28,10 @@ MASKING = "preflight-tui/mask"
 INPUT = "preflight-tui/input"
 UNIX_FORWARD = "preflight-tui/unix-forward"
 OUTCOMES = "preflight-tui/outcomes"
+ACCOUNTS = "preflight-tui/accounts"
+RECONNECT = "preflight-tui/reconnect"
+INVENTORY = "preflight-tui/inventory"  # listed for a plugin with needs_inventory
+VALIDATE = "preflight-tui/validate"  # listed for a plugin with that method
 
 EXTENSIONS = (
     PARAMS_SCHEMA,
@@ -50,10 +54,17 @@ EXTENSIONS = (
     INPUT,
     UNIX_FORWARD,
     OUTCOMES,
+    ACCOUNTS,
+    RECONNECT,
 )
 """The extensions that the SDK always offers. Each is active if the host lists it too."""
 
-OPTIONAL_METHODS = {"configure": RUN_DATA, "check_batch": BATCH, "apply_batch": BATCH}
+OPTIONAL_METHODS = {
+    "configure": RUN_DATA,
+    "check_batch": BATCH,
+    "apply_batch": BATCH,
+    "validate": VALIDATE,
+}
 """The extension that each optional method requires."""
 
 PROTOCOL_VERSION = 2

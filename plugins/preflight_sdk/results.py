@@ -5,6 +5,7 @@ from __future__ import annotations
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
+    from os import PathLike
     from types import EllipsisType
 
 _NOT_SHOWN: tuple[object, ...] = (
@@ -166,6 +167,50 @@ class ApplyResult(_Value):
         return _with_text(_details(self) if details else {}, self.message, self.error)
 
 
+class Finding(_Value):
+    """A mistake that ``validate`` has found. Without a ``file``, it is shown at the task."""
+
+    __slots__ = ("file", "line", "message")
+
+    def __init__(self, message: str, file: str | PathLike[str] = "", line: int = 0) -> None:
+        self.message = str(message)
+        self.file = str(file)
+        self.line = int(line)
+
+    def to_wire(self) -> dict[str, object]:
+        """Return this finding as an entry of ``errors`` or ``warnings``."""
+        return {"message": self.message, "file": self.file, "line": self.line}
+
+
+class ValidateResult(_Value):
+    """The result of ``validate``. Any of the ``errors`` refuses the run.
+
+    ``sources`` are further files and folders on the controller that decide what the task does.
+    The status and reviews notice their edits.
+    """
+
+    __slots__ = ("errors", "sources", "warnings")
+
+    def __init__(
+        self,
+        *,
+        errors: Iterable[Finding | str] = (),
+        warnings: Iterable[Finding | str] = (),
+        sources: Iterable[str | PathLike[str]] = (),
+    ) -> None:
+        self.errors = _findings(errors)
+        self.warnings = _findings(warnings)
+        self.sources = (sources,) if isinstance(sources, str) else tuple(map(str, sources))
+
+    def to_wire(self) -> dict[str, object]:
+        """Return the protocol's result object."""
+        return {
+            "errors": [finding.to_wire() for finding in self.errors],
+            "warnings": [finding.to_wire() for finding in self.warnings],
+            "sources": list(self.sources),
+        }
+
+
 class RunResult(_Value):
     """The output and exit code of a script run on the target. It is true if ``ok``."""
 
@@ -249,6 +294,56 @@ class RunInfo(_Value):
         return cls(**fields, dry_run=wire.get("dry_run") is True)
 
 
+class Inventory(_Value):
+    """What the inventory says about the target. It is empty without ``needs_inventory``.
+
+    ``login`` is the account that logs in, and is empty in ``validate`` if the inventory has none.
+    ``ansible_paths`` has the project's inventory if that is Ansible's. ``variables`` has the names
+    of the variables for which the target gets another value from preflight than from Ansible.
+    """
+
+    __slots__ = (
+        "address",
+        "ansible_paths",
+        "groups",
+        "login",
+        "name",
+        "playbook_folder",
+        "variables",
+    )
+
+    def __init__(
+        self,
+        *,
+        name: str = "",
+        address: str = "",
+        groups: Iterable[str] = (),
+        login: str = "",
+        ansible_paths: Iterable[str] = (),
+        playbook_folder: str = "",
+        variables: Iterable[str] = (),
+    ) -> None:
+        self.name = name
+        self.address = address
+        self.groups = _texts(groups)
+        self.login = login
+        self.ansible_paths = _texts(ansible_paths)
+        self.playbook_folder = playbook_folder
+        self.variables = _texts(variables)
+
+    @classmethod
+    def from_wire(cls, wire: dict[str, object]) -> Inventory:
+        """Parse ``inventory`` from a call. Missing or invalid fields are empty."""
+        names = ("name", "address", "login", "playbook_folder")
+        fields = {name: text for name in names if isinstance(text := wire.get(name), str)}
+        return cls(
+            groups=strings_in(wire.get("groups")),
+            ansible_paths=strings_in(wire.get("ansible_paths")),
+            variables=strings_in(wire.get("variables")),
+            **fields,
+        )
+
+
 class TargetInfo(_Value):
     """Facts about the target. Unknown values are empty strings.
 
@@ -318,6 +413,17 @@ def _data(data: Mapping[str, object] | None) -> dict[str, object]:
 
 def _texts(texts: Iterable[str]) -> tuple[str, ...]:
     return (texts,) if isinstance(texts, str) else tuple(map(str, texts))
+
+
+def strings_in(value: object) -> list[str]:
+    """Return the strings of a JSON array, or none for any other value."""
+    items: list[object] = value if isinstance(value, list) else []  # pyright: ignore[reportUnknownVariableType]
+    return [item for item in items if isinstance(item, str)]
+
+
+def _findings(findings: Iterable[Finding | str]) -> tuple[Finding, ...]:
+    each = [findings] if isinstance(findings, str) else findings
+    return tuple(item if isinstance(item, Finding) else Finding(item) for item in each)
 
 
 def _details(result: CheckResult | ApplyResult) -> dict[str, object]:

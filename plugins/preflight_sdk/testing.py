@@ -24,22 +24,33 @@ from weakref import finalize
 
 from preflight_sdk.codec import decode, encode
 from preflight_sdk.context import Context
-from preflight_sdk.errors import NO_TARGET, Cancelled, Denied, HandleError, NotFound
+from preflight_sdk.errors import NO_TARGET, Cancelled, ConnectionLost, Denied, HandleError, NotFound
 from preflight_sdk.handle import Handle, list_files
-from preflight_sdk.handlers import Batch, BatchRun
+from preflight_sdk.handlers import Batch, BatchRun, validation_of
 from preflight_sdk.protocol import (
+    ACCOUNTS,
     BECOME,
     COPY,
     FILE_ERRORS,
     FILES,
     FORWARD,
     INPUT,
+    INVENTORY,
     MASKING,
     OUTCOMES,
+    RECONNECT,
     RESULTS,
     UNIX_FORWARD,
 )
-from preflight_sdk.results import ApplyResult, CheckResult, RunInfo, RunResult, TargetInfo
+from preflight_sdk.results import (
+    ApplyResult,
+    CheckResult,
+    Inventory,
+    RunInfo,
+    RunResult,
+    TargetInfo,
+    ValidateResult,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable
@@ -133,7 +144,7 @@ class _Port:
         if self._info.runtime_kind == "none":
             raise HandleError(f"{method}: the target is a device without a shell", NO_TARGET)
         op = op_of(method, params)
-        op.become = self._ctx.become
+        op.become = "" if params.get("as_login") else str(params.get("as_user", self._ctx.become))
         self._outcome.ops.append(op)
         number = len(self._outcome.ops)
         if number == self._plan.kill_at:
@@ -175,7 +186,8 @@ class Harness:
 
     ``allow_cleanup=False`` refuses the clean-up of a cancelled call, as preflight-tui did before
     version 0.6.0. ``become`` is the task's account. A harness is one run, with a temporary
-    ``cache_dir``; give two the same one to test a later run.
+    ``cache_dir``; give two the same one to test a later run. ``inventory`` becomes
+    ``ctx.inventory``.
     """
 
     def __init__(
@@ -189,6 +201,7 @@ class Harness:
         allow_cleanup: bool = True,
         become: str = "",
         cache_dir: str | PathLike[str] | None = None,
+        inventory: Inventory | None = None,
     ) -> None:
         self.module: Module = module() if isinstance(module, type) else module
         if become and not (
@@ -197,6 +210,9 @@ class Harness:
             raise ValueError("plugin_become: the plugin does not set supports_become = True")
         if become and info.runtime_kind == "none":
             raise ValueError("plugin_become: a device has no account to become")
+        if inventory is not None and not getattr(self.module, "needs_inventory", False):
+            raise ValueError("the plugin does not set needs_inventory = True")
+        self._inventory = inventory or Inventory()
         if cache_dir is None:
             cache_dir = mkdtemp(prefix="preflight-cache-")
             finalize(self, rmtree, cache_dir, ignore_errors=True)
@@ -216,6 +232,9 @@ class Harness:
             INPUT,
             UNIX_FORWARD,
             OUTCOMES,
+            ACCOUNTS,
+            RECONNECT,
+            INVENTORY,
             *([BECOME] if become else []),
         )
         self._config = config or {}
@@ -255,6 +274,14 @@ class Harness:
         """
         plan = _FaultPlan(cancel_at, cancel_after, kill_at, self._allow_cleanup)
         return self._call(self.module.apply, args, plan, interrupted)
+
+    def validate(
+        self, args: Params | None = None, *, unknown_params: Iterable[str] = ()
+    ) -> ValidateResult:
+        """Run ``validate``, and let any exception but InvalidParams propagate."""
+        ctx = self._context()
+        ctx.run, ctx.unknown_params = RunInfo(), frozenset(unknown_params)
+        return validation_of(self.module, ctx, cast("Params", decode(encode(args or {}).decode())))
 
     def check_batch(
         self, *items: Params, interrupted: Collection[int] = (), apply_follows: bool = False
@@ -303,6 +330,7 @@ class Harness:
             run=self._run,
             become=self._become,
             cache_dir=self.cache_dir,
+            inventory=self._inventory,
         )
 
     def _call(
@@ -394,13 +422,15 @@ class Op:
 class FakeTarget:
     """A target with in-memory files and scripted command results.
 
-    The files and folders in ``protected`` raise Denied, except with ``become``.
+    The files and folders in ``protected`` raise Denied, except with ``become``. While
+    ``is_offline`` is set, every operation raises ConnectionLost.
     """
 
     def __init__(
         self, files: dict[str, bytes] | None = None, *, protected: Iterable[str] = ()
     ) -> None:
         self.protected = set(protected)
+        self.is_offline = False
         self.files: dict[str, bytes] = dict(files or {})
         self._answers: list[tuple[str, Answer]] = []
         self._services: dict[tuple[object, object], Params] = {}
@@ -423,6 +453,8 @@ class FakeTarget:
 
     def do(self, op: Op) -> Params:
         """Perform an operation and return its wire result. Raises HandleError on failure."""
+        if self.is_offline:
+            raise ConnectionLost("the connection was lost")
         # Like the host, reject a path that begins with ~, %NAME% or $NAME.
         if found := re.match(r"~|%[^%\\/]+%|\$(?:env:|\{)?[A-Za-z_]\w*", op.path):
             raise HandleError(f"{found[0]} is not expanded in {op.path!r}: write the full path")
@@ -432,6 +464,8 @@ class FakeTarget:
         match op.method:
             case "copy" | "compare":
                 return self._copy(op)
+            case "reconnect":
+                return {}
             case "forward":
                 return self._forward(op)
             case "put_file":

@@ -44,7 +44,7 @@ async def with_config_paths(
     now = time.time()
     completed: list[DiscoveredPlugin] = []
     for plugin in prepared.discovery.plugins:
-        if plugin in plugins:
+        if any(plugin.name == other.name for other in plugins):
             paths = await _declared(prepared, plugin, on_unknown)
             completed.append(replace(plugin, config_paths=paths, run_began_at=now))
         else:

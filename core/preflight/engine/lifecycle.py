@@ -58,6 +58,7 @@ from preflight.engine.run_config import (
     RunConfig,
     basis_digests,
     guard_paths,
+    inventories,
     plugin_digests,
     task_definitions,
 )
@@ -67,8 +68,9 @@ from preflight.engine.validation import (
     masked_override_values,
     storable_request,
     validate_only_errors,
+    validating_plugins,
 )
-from preflight.engine.warning_scope import narrowed_to_run
+from preflight.engine.warning_scope import narrowed_to_run, refusal_of_run
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import Event
 from preflight.events.bus import Bus, Sink
@@ -347,7 +349,9 @@ class Engine:
         await self._open_record()
 
         to_ask = [] if self._request.bundle else plugins_with_config_files(self._prepared)
-        may_start_plugins = bool(to_ask) or self._validate_plugins is not None
+        may_start_plugins = self._validate_plugins is not None or bool(
+            to_ask or validating_plugins(self._prepared)
+        )
         # Plugins and workers can take seconds to start, and other runs must see this one
         # meanwhile. But a run that was told to yield looks for others as late as it can.
         claims_late = self._contention.was_told_to_yield and not may_start_plugins
@@ -360,6 +364,7 @@ class Engine:
             if self._prepared.is_command:
                 self._discard_command_with_secret()
 
+        await self._let_plugins_validate()
         await self._complete_configuration(to_ask)
         await self._note_asked_checks()
 
@@ -559,10 +564,24 @@ class Engine:
             other_hosts={}
             if request.cluster
             else second_login_hosts(prepared.project, self._plans),
+            inventories=inventories(prepared),
             stdin=request.stdin or b"",
             estimates_uploads=request.dry_run and self._estimates_uploads,
             checkout_folder=None if request.bundle else prepared.project.folder,
         )
+
+    async def _let_plugins_validate(self) -> None:
+        """Refuse the run for the errors that plugins find, and note the sources that they name."""
+        if plugins := validating_plugins(self._prepared):
+            from preflight.engine.plugin_findings import ask_plugins  # few runs need it
+
+            findings = await ask_plugins(self._prepared, plugins)
+            for finding in findings.errors:  # they may quote a file, and pass no bus
+                finding.message = self.bus.mask(finding.message)
+            if findings.errors:
+                raise refusal_of_run(self._prepared, findings.errors)
+            self._warnings += findings.warnings
+            self._prepared = replace(self._prepared, discovery=findings.discovery)
 
     async def _complete_configuration(self, to_ask: Sequence[DiscoveredPlugin]) -> None:
         """Add what the constructor cannot await. Nothing else changes the configuration.

@@ -31,7 +31,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.plugins.descriptors import DescriptorCache, may_become
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery, platform_of
-from preflight.plugins.launch import Prestarter, RunData
+from preflight.plugins.launch import InventoryData, Prestarter, RunData
 from preflight.plugins.own_files import own_digests
 from preflight.plugins.pool import PluginPool
 from preflight.plugins.trace import WireTrace
@@ -86,6 +86,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     warning_policy: WarningPolicy = WarningPolicy()
     template_guards: TemplateGuards | None = None
     other_hosts: Mapping[str, Host] = {}  # for second logins; a cluster gets none
+    inventories: Mapping[str, InventoryData] = {}  # by target, if the run has a plugin
     stdin: bytes = b""
 
     def create_context(
@@ -177,6 +178,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             emit=bus.emit,
             settings=self.settings,
             run=self.run,
+            inventory=self.inventories.get(target),
             config_of=config_of,
             config_folders=playbook_folders(self.playbook),
             descriptors=DescriptorCache(),
@@ -193,6 +195,17 @@ def basis_digests(prepared: Prepared, digests: Digests) -> BasisDigests:
     vault = prepared.vault
     secret_files = {name: source_digest(vault.path(name)) for name in vault.entries}
     return BasisDigests(digests, secret_files, prepared.project.facts)
+
+
+def inventories(prepared: Prepared) -> dict[str, InventoryData]:
+    """Return what the plugins of each target may learn about it."""
+    plans = [plan for plan in prepared.plans if "plugin" in plan.modules.values()]
+    if not plans:
+        return {}
+    from preflight.engine.plugin_inventory import inventory_data  # most runs have no plugin
+
+    project, playbook = prepared.project, prepared.playbook.path
+    return {plan.host.name: inventory_data(project, playbook, plan) for plan in plans}
 
 
 def plugin_digests(prepared: Prepared) -> dict[str, str]:
@@ -255,6 +268,7 @@ def module_inputs(
         start=plugin.last_source_folder.absolute(),
         config=configs.get(name, {}),
         config_paths=plugin.config_paths,
+        reported_sources={(key, target): names for key, target, names in plugin.reported_sources},
         run_began_at=plugin.run_began_at,
         own_digests=partial(own_digests, plugin.path),
         builds_digest=partial(_builds_digest, plugin),

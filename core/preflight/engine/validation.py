@@ -11,7 +11,13 @@ from preflight.engine.first_schemas import cached_path_warnings
 from preflight.engine.preparation import Prepared
 from preflight.errors import Problem
 from preflight.parsing.source import Source
-from preflight.plugins.descriptors import CachedSchemas, Descriptor, DescriptorCache, may_become
+from preflight.plugins.descriptors import (
+    CachedSchemas,
+    Descriptor,
+    DescriptorCache,
+    may_become,
+    may_validate,
+)
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.request import Request, without_values
 from preflight.validation.misread_values import ignored_at, misread_values, yaml_sources
@@ -35,7 +41,10 @@ from preflight.validation.variables import items_in_names, undefined_vars
 from preflight.warnings import NamedWarning, Warn
 
 if TYPE_CHECKING:
+    from preflight.engine.plugin_findings import PluginFindings
     from preflight.validation.plugin_marks import MarkedValues
+
+_FINDINGS = "plugin_findings"  # the key under which a Prepared keeps them
 
 
 class PluginStartNeededError(Exception):
@@ -102,8 +111,31 @@ def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin, may_start: bool) ->
     return next((each.error for each in inspections if each.error), "")
 
 
+def validating_plugins(prepared: Prepared) -> list[DiscoveredPlugin]:
+    """Return the plugins of the run's tasks that may have ``validate``. A bundle asks none."""
+    if prepared.request.bundle or not prepared.discovery.plugins:
+        return []
+    used = {task.module for plan in prepared.plans for task in plan.selected_tasks}
+    return [it for it in prepared.discovery.plugins if it.name in used and may_validate(it)]
+
+
+def _plugin_findings(prepared: Prepared) -> PluginFindings | None:
+    """Ask those plugins, once for both the errors and the warnings."""
+    if _FINDINGS not in vars(prepared) and (plugins := validating_plugins(prepared)):
+        import asyncio
+        from concurrent.futures import ThreadPoolExecutor
+
+        from preflight.engine.plugin_findings import ask_plugins
+
+        with ThreadPoolExecutor(1) as thread:  # the caller may be running a loop
+            asking = ask_plugins(prepared, plugins)
+            vars(prepared)[_FINDINGS] = thread.submit(asyncio.run, asking).result()
+    return vars(prepared).get(_FINDINGS)
+
+
 def all_errors(prepared: Prepared) -> list[Problem]:
     """Return the errors that affect at least one target."""
+    findings = _plugin_findings(prepared)  # first, since that also caches their schemas
     playbook, plans, reads = prepared.playbook, prepared.plans, prepared.reads
     in_templates = [
         *undefined_vars(playbook, plans, reads=reads, use="certain", project=prepared.project),
@@ -115,7 +147,7 @@ def all_errors(prepared: Prepared) -> list[Problem]:
     plans = prepared.plans if prepared.project.has_inventory else []
     unsupported = unsupported_tasks(prepared.playbook, prepared.discovery, plans)
     keys = missing_keys(prepared.plans)
-    invalid = [*in_templates, *param_errors(prepared)]
+    invalid = [*in_templates, *param_errors(prepared), *(findings.errors if findings else ())]
     return [*prepared.bad_inputs.errors, *invalid, *unsupported, *keys, *secrets]
 
 
@@ -124,8 +156,10 @@ def all_warnings(prepared: Prepared) -> list[NamedWarning]:
     from preflight.validation.action_folders import folder_warnings  # slow import
 
     folders = folder_warnings(prepared.playbook.path, prepared.plans)
+    findings = _plugin_findings(prepared)
     finders = _VALIDATE_ONLY.values()
     found = [warning for find in finders for warning in find(prepared)]
+    found += findings.warnings if findings else []
     found += _missing_for_first_machine(prepared)
     found += cached_path_warnings(prepared)
     for source in yaml_sources(prepared.playbook, prepared.project):
@@ -287,7 +321,9 @@ def _unvalidated_plugins(prepared: Prepared) -> Iterator[NamedWarning]:
     descriptors = DescriptorCache()
     for name in dict.fromkeys(task.module for task in prepared.playbook.tasks):
         plugin = prepared.discovery.get(name)
-        if plugin is not None and not plugin.problem and descriptors.get(plugin) is None:
+        if plugin is None or plugin.problem or may_validate(plugin):  # see _plugin_findings
+            continue
+        if descriptors.get(plugin) is None:
             message = f"the params of {name} were not validated: {_schema_advice(plugin)}"
             yield Warn.PARAMS_NOT_VALIDATED.about(
                 Problem(message, file=str(prepared.playbook.path))

@@ -28,6 +28,15 @@ class MayUseKey(Protocol):
     """``None`` after a login with a password."""
 
 
+@runtime_checkable
+class RenewsLogin(Protocol):
+    """A target that keeps one login open, with the groups that the account had at that time."""
+
+    async def log_out(self) -> None:
+        """End the login once no operation uses it. The next operation logs in again."""
+        ...
+
+
 def announce_login() -> None:
     """Announce that the target itself has accepted a login, even if no session follows."""
     if (observer := _observer.get()) is not None:

@@ -32,6 +32,8 @@ if TYPE_CHECKING:
 
 SchemaKind: TypeAlias = Literal["params_schema", "config_schema"]
 
+_CODE = (".py", ".js", ".mjs", ".cjs")
+
 
 class FileIdentity(msgspec.Struct, frozen=True, kw_only=True):
     """The identity of a plugin file. ``digest`` is its hex SHA-256.
@@ -188,6 +190,22 @@ def may_become(plugin: DiscoveredPlugin) -> bool:
         return BECOME in descriptor.capabilities.plugin
     with contextlib.suppress(OSError):
         return not plugin.problem and b"become" in plugin.path.read_bytes()
+    return False
+
+
+def may_validate(plugin: DiscoveredPlugin) -> bool:
+    """Return whether a plugin has ``validate``, as far as is known without starting it."""
+    from preflight.plugins.extensions import VALIDATE  # most runs have no plugin
+
+    if plugin.problem:
+        return False
+    if descriptor := DescriptorCache().get(plugin):
+        return VALIDATE in descriptor.capabilities.plugin
+    with contextlib.suppress(OSError):
+        folder = plugin.path.resolve().parent
+        code = (folder / name for name in own_digests(plugin.path) if name.endswith(_CODE))
+        texts = (file.read_bytes() for file in (plugin.path, *code))
+        return any(VALIDATE.encode() in text or b"def validate(" in text for text in texts)
     return False
 
 

@@ -87,6 +87,8 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     launcher: tuple[str, ...] = ()
     config_paths: tuple[str, ...] = ()
     """The keys of its config that are declared as paths. Set only for a run and for ``stage``."""
+    reported_sources: tuple[tuple[str, str, tuple[str, ...]], ...] = ()
+    """A task's key, a target, and the sources that its ``validate`` has named. Set for a run."""
     run_began_at: float = float("inf")  # in Unix time
     is_unfetched: bool = False
     """Whether it comes from Git, and only needs ``plugin fetch``."""

@@ -41,6 +41,10 @@ MASKING = "preflight-tui/mask"
 INPUT = "preflight-tui/input"
 UNIX_FORWARD = "preflight-tui/unix-forward"
 OUTCOMES = "preflight-tui/outcomes"
+ACCOUNTS = "preflight-tui/accounts"
+RECONNECT = "preflight-tui/reconnect"
+INVENTORY = "preflight-tui/inventory"
+VALIDATE = "preflight-tui/validate"
 
 
 class Extension(NamedTuple):
@@ -196,6 +200,34 @@ EXTENSIONS = {
         rank=12,
         is_always_in_verify=True,
     ),
+    ACCOUNTS: Extension(
+        can="choose the account of each operation",
+        otherwise="all run as the task's account",
+        unit="operation",
+        rank=20,
+        needs_shell=True,
+        is_always_in_verify=True,
+    ),
+    RECONNECT: Extension(
+        can="log in again, and wait out a reboot",
+        otherwise="it keeps the run's first login",
+        unit="login",
+        rank=21,
+        needs_shell=True,
+        is_always_in_verify=True,
+    ),
+    INVENTORY: Extension(
+        can="learn the target's name and groups",
+        otherwise="it gets only its params",
+        unit="call",
+        rank=22,
+        is_always_in_verify=True,
+    ),
+    VALIDATE: Extension(
+        can="refuse a task before the run begins",
+        otherwise="only its schema is checked early",
+        rank=23,
+    ),
     FOLDERS: Extension(
         can="upload a new folder in one step",
         otherwise="its files are sent one by one",
@@ -222,7 +254,14 @@ _MAX_SOCKET_PATH_BYTES = 107
 ByteCount = Annotated[int, msgspec.Meta(ge=0, le=2**53)]  # the range that all JSON parsers support
 
 
-class RunCommandParams(msgspec.Struct, frozen=True):
+class AccountParams(msgspec.Struct, frozen=True, kw_only=True):
+    """The members of :data:`ACCOUNTS`, which every operation on the target has."""
+
+    as_login: bool = False
+    as_user: str = ""
+
+
+class RunCommandParams(AccountParams, frozen=True):
     """A script for the target's native shell. The untyped members belong to :data:`STREAM`.
 
     ``stdin``, which is base64 on the wire, and ``env`` belong to :data:`INPUT`.
@@ -243,7 +282,7 @@ class RunCommandParams(msgspec.Struct, frozen=True):
                 raise ValueError(f"env: {name} contains a NUL character: pass the value in stdin")
 
 
-class PutFileParams(msgspec.Struct, frozen=True):
+class PutFileParams(AccountParams, frozen=True):
     """A file to write on the target. ``data`` is base64 on the wire.
 
     With ``offset``, this is a chunk, and ``final`` marks the last one.
@@ -259,7 +298,7 @@ class PutFileParams(msgspec.Struct, frozen=True):
     parent: int | None = None
 
 
-class PutFolderParams(msgspec.Struct, frozen=True):
+class PutFolderParams(AccountParams, frozen=True):
     """A new target directory and the local files to put in it, relative to ``source``."""
 
     path: str
@@ -268,7 +307,7 @@ class PutFolderParams(msgspec.Struct, frozen=True):
     parent: int | None = None
 
 
-class CopyParams(msgspec.Struct, frozen=True):
+class CopyParams(AccountParams, frozen=True):
     """A file or folder on the controller, and its place on the target.
 
     Without ``source``, only the permissions of the file ``path`` are meant.
@@ -284,7 +323,7 @@ class CopyParams(msgspec.Struct, frozen=True):
     parent: int | None = None
 
 
-class GetFileParams(msgspec.Struct, frozen=True):
+class GetFileParams(AccountParams, frozen=True):
     """A file to read from the target, or a chunk of it if ``offset`` is set."""
 
     path: str
@@ -335,20 +374,30 @@ class CloseForwardParams(msgspec.Struct, frozen=True):
     parent: int | None = None
 
 
+class ReconnectParams(msgspec.Struct, frozen=True):
+    """The params of ``reconnect``."""
+
+    parent: int | None = None
+
+
 FileParams = GetFileParams | PutFileParams | PutFolderParams | CopyParams
-OperationParams = RunCommandParams | FileParams | ForwardParams | CloseForwardParams
+OperationParams = (
+    RunCommandParams | FileParams | ForwardParams | CloseForwardParams | ReconnectParams
+)
 
 
 def require_extension(params: OperationParams, active: Collection[str]) -> None:
     """Raise ``ValueError`` for a member of an inactive extension that must not be ignored."""
+    used: dict[str, str] = {}
     if isinstance(params, RunCommandParams) and (params.stdin or params.env):
-        members, extension = "stdin or env", INPUT
-    elif isinstance(params, ForwardParams) and params.path:
-        members, extension = "path", UNIX_FORWARD
-    else:
-        return
-    if extension not in active:
-        raise ValueError(f"to send {members}, list {extension} in the plugin's capabilities")
+        used[INPUT] = "stdin or env"
+    if isinstance(params, ForwardParams) and params.path:
+        used[UNIX_FORWARD] = "path"
+    if isinstance(params, AccountParams) and (params.as_login or params.as_user):
+        used[ACCOUNTS] = "as_login or as_user"
+    for extension, members in used.items():
+        if extension not in active:
+            raise ValueError(f"to send {members}, list {extension} in the plugin's capabilities")
 
 
 class Operation(NamedTuple):
@@ -372,5 +421,6 @@ HANDLE_OPERATIONS = {
     "copy": Operation(CopyParams, COPY, writes=True),
     "forward": Operation(ForwardParams, FORWARD),
     "close_forward": Operation(CloseForwardParams, FORWARD),
+    "reconnect": Operation(ReconnectParams, RECONNECT),
 }
 """Every handle operation by the name of its method."""

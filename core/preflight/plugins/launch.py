@@ -49,6 +49,18 @@ class RunData(msgspec.Struct, frozen=True, kw_only=True):
     token: str = msgspec.field(default_factory=lambda: os.urandom(16).hex())
 
 
+class InventoryData(msgspec.Struct, frozen=True, kw_only=True):
+    """A target's place in the inventory, sent with each call to a plugin that asks for it."""
+
+    name: str = ""
+    address: str = ""
+    groups: list[str] = []
+    login: str = ""
+    ansible_paths: list[str] = []
+    playbook_folder: str = ""
+    variables: list[str] = []
+
+
 class PluginProcess:
     """A plugin process before its handshake. Raises :class:`PluginError` if it cannot start."""
 

@@ -28,11 +28,14 @@ import msgspec
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, NO_SHELL
+from preflight.interfaces.transfers import CONNECTION_LOST
 from preflight.parsing.text_file import UNEXPANDED
 from preflight.plugins import cleanup, timeouts
+from preflight.plugins.accounts import CONNECTION_LOST_KIND, Accounts, reconnect
 from preflight.plugins.activity import OPERATIONS, Activity
 from preflight.plugins.dry_run_writes import guard_write
 from preflight.plugins.extensions import (
+    ACCOUNTS,
     BYTES,
     CHUNKS,
     FILE_ERRORS,
@@ -41,6 +44,7 @@ from preflight.plugins.extensions import (
     HANDLE_OPERATIONS,
     INPUT,
     PARENT,
+    RECONNECT,
     STREAM,
     UNIX_FORWARD,
     CloseForwardParams,
@@ -50,6 +54,7 @@ from preflight.plugins.extensions import (
     GetFileParams,
     PutFileParams,
     PutFolderParams,
+    ReconnectParams,
     RunCommandParams,
     require_extension,
 )
@@ -140,6 +145,7 @@ class OperationServer:
         self._on_bug = on_bug
         self.capabilities: Collection[str] = ()  # the active ones
         self._chunks = ChunkedTransfers(activity)
+        self._accounts = Accounts()
         self.forwards = Forwards()
         self.call_id = 0
         self._lock = asyncio.Lock()
@@ -165,6 +171,7 @@ class OperationServer:
         self.mark_cancel_sent()
         self._cancel_sent = False
         self._ctx = ctx
+        self._accounts = Accounts()
         self._chunks.discard()
 
     def mark_cancel_sent(self) -> None:
@@ -278,7 +285,9 @@ class OperationServer:
                 self._activity.count(FILE_ERRORS)
             self._peer.send_error(request.id, exc.code, exc.message, cause)
         except PreflightError as exc:
-            self._peer.send_error(request.id, OP_FAILED, exc.message)
+            is_lost = exc.reason in CONNECTION_LOST and RECONNECT in self.capabilities
+            cause = CONNECTION_LOST_KIND if is_lost else ""
+            self._peer.send_error(request.id, OP_FAILED, exc.message, cause)
         except asyncio.CancelledError:
             # Not re-raised: the work has stopped and nothing awaits this task's result.
             self._peer.send_error(request.id, CANCELLED, f"{request.method} was cancelled")
@@ -325,7 +334,14 @@ class OperationServer:
         if isinstance(params, CloseForwardParams):
             closed = await self.forwards.close(params.handle, is_aborted=params.aborted)
             return msgspec.json.encode(closed)
+        if isinstance(params, ReconnectParams):
+            self._activity.count(RECONNECT)
+            await reconnect(ctx)
+            return b"{}"
         self._activity.count(OPERATIONS)
+        if params.as_login or params.as_user:
+            self._activity.count(ACCOUNTS)
+        ctx = self._accounts.context_for(params, ctx)
         if isinstance(params, RunCommandParams):
             return await self._run_command(params, ctx)
 

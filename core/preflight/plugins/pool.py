@@ -20,7 +20,7 @@ from preflight.interfaces.target import Device, FolderTarget
 from preflight.plugins import timeouts
 from preflight.plugins.descriptors import Descriptor, DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
-from preflight.plugins.launch import Prestarter, RunData
+from preflight.plugins.launch import InventoryData, Prestarter, RunData
 from preflight.plugins.trace import WireTrace
 from preflight.project.playbook.plugin_sources import SourceLookup
 from preflight.project.settings import Settings
@@ -48,6 +48,7 @@ class PluginPool:
         emit: Callable[[Event], None],
         settings: Settings,
         run: RunData | None = None,
+        inventory: InventoryData | None = None,
         config_of: Callable[[str], Mapping[str, object]] = lambda plugin: {},
         config_folders: Sequence[Path] = (),
         descriptors: DescriptorCache | None = None,
@@ -60,6 +61,7 @@ class PluginPool:
         self._emit = emit
         self._settings = settings
         self._run = run
+        self._inventory = inventory or InventoryData(name=target)
         self._config_of = config_of
         self._config_folders = config_folders  # searched for the sources that a config names
         self._descriptors = descriptors
@@ -258,6 +260,7 @@ class PluginPool:
         try:
             session = await self._session(plugin, ctx)
             await session.authorize(ctx)
+            await session.share_inventory(self._inventory, ctx)
             return session
         except asyncio.CancelledError:
             ctx.scope.outcome = "nothing_running"  # no call had started

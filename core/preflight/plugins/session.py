@@ -28,13 +28,14 @@ from preflight.plugins.extensions import (
     BECOME,
     DEVICE,
     HOST_CAPABILITIES,
+    INVENTORY,
     OUTCOMES,
     PARAMS_SCHEMA,
     RUN_DATA,
 )
 from preflight.plugins.failures import crash_error, response_error
 from preflight.plugins.handshake import OnHandshake, perform_handshake
-from preflight.plugins.launch import RunData
+from preflight.plugins.launch import InventoryData, RunData
 from preflight.plugins.protocol import (
     HOST_VERSIONS,
     LATER_VERSIONS,
@@ -65,6 +66,7 @@ class Session:
         self.supports_batches = handshake.has(BATCH)
         self._config = config
         self._authorized: set[Become] = set()
+        self._inventory: InventoryData | None = None
 
     async def authorize(self, ctx: TaskContext) -> None:
         """Raise unless the call can have the task's ``become``.
@@ -82,6 +84,19 @@ class Session:
         if ctx.target.info.runtime_kind in ("posix-shell", "windows-powershell"):
             await ctx.exec("exit 0")
         self._authorized.add(ctx.become)
+
+    async def share_inventory(self, inventory: InventoryData, ctx: TaskContext) -> None:
+        """Send ``inventory`` with every later call, if the plugin has asked for it."""
+        if self._inventory is not None or not self.handshake.has(INVENTORY):
+            return
+        if not inventory.login and ctx.target.info.runtime_kind != NO_SHELL:
+            # ssh_config or the controller's own account has chosen the login.
+            is_posix = ctx.target.info.runtime_kind == "posix-shell"
+            as_login = msgspec.structs.replace(ctx, become=None)
+            answer = await as_login.exec("id -un" if is_posix else "$env:USERNAME", short=True)
+            login = answer.text.strip() if answer.exit_code == 0 else ""
+            inventory = msgspec.structs.replace(inventory, login=login)
+        self._inventory = inventory
 
     async def call(self, method: str, args: Mapping[str, object], ctx: TaskContext) -> msgspec.Raw:
         """Call ``check`` or ``apply`` for one task; see :meth:`request`."""
@@ -119,6 +134,8 @@ class Session:
         has_checks = method.startswith("check") or is_recheck
         if has_checks and ctx.apply_follows and self.handshake.has(OUTCOMES):
             params = b'{"apply_follows":true,%b' % params[1:]
+        if self._inventory is not None:
+            params = b'{"inventory":%b,%b' % (msgspec.json.encode(self._inventory), params[1:])
         self._count_uses(method, ctx)
         self.connection.bind(ctx, on_results)
         forwards = self.connection.ops.forwards
@@ -152,6 +169,7 @@ class Session:
             BATCH: method.endswith("_batch"),
             BECOME: ctx.become is not None,
             DEVICE: self.handshake.has(DEVICE),
+            INVENTORY: self._inventory is not None,
             PARAMS_SCHEMA: self.handshake.params_schema is not None,
         }
         for capability, is_used in uses.items():

@@ -12,6 +12,7 @@ not fail every later requirement.
 from __future__ import annotations
 
 import json
+import os
 import time
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
@@ -30,9 +31,11 @@ from preflight.plugins.extensions import (
     DEVICE,
     EXTENSIONS,
     HANDLE_OPERATIONS,
+    INVENTORY,
     MASKING,
     require_extension,
 )
+from preflight.plugins.launch import InventoryData
 from preflight.plugins.protocol import DeviceInfo, is_int
 from preflight.plugins.rpc.messages import escape_line_ends
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
@@ -215,12 +218,25 @@ class Conversation:
 
     def send(self, frame: Mapping[str, object]) -> None:
         params = frame.get("params")
+        if (
+            INVENTORY in self._capabilities
+            and frame.get("method") in (*_CALLS, "validate")
+            and isinstance(params, dict)
+        ):
+            frame = {
+                **frame,
+                "params": {"inventory": self._inventory(), **as_dict(frame["params"])},
+            }
         if self._become_user and frame.get("method") in _CALLS and isinstance(params, dict):
             become = {"user": self._become_user}
             frame = {**frame, "params": {"become": become, **as_dict(frame["params"])}}
         self.send_raw(encode_frame(frame))
         if frame.get("method") == "cancel":
             self._target.forwards.cancel()
+
+    def _inventory(self) -> object:
+        inventory = InventoryData(name="verify", address="127.0.0.1", playbook_folder=os.getcwd())
+        return msgspec.to_builtins(inventory)
 
     def expect(self, id: object, method: str) -> None:
         """Expect a response to a request that the caller sends itself."""
@@ -353,13 +369,13 @@ class Conversation:
             self.send_error(op, -32000, str(exc), exc.kind)
 
     def _mistake_in(self, op: Frame) -> str:
-        """Return why a run would reject a command's input or a socket's path, if it would."""
+        """Return why a run would reject the members of an extension, if it would."""
         params = as_dict(op.get("params"))
         member = {
             "run_command": params.get("stdin") or params.get("env"),
             "forward": params.get("path"),
         }
-        if not member.get(str(op["method"])):
+        if not (member.get(str(op["method"])) or params.get("as_login") or params.get("as_user")):
             return ""
         try:
             typed = msgspec.convert(params, HANDLE_OPERATIONS[str(op["method"])].params)

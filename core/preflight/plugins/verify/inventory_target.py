@@ -13,6 +13,8 @@ from pathlib import Path
 from threading import Thread
 from typing import TypeVar
 
+import msgspec
+
 from preflight.control import RunControl
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import TargetInfo
@@ -20,6 +22,9 @@ from preflight.events.bus import Bus
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.interfaces.target import NO_SHELL, Become, Device, Target
+from preflight.interfaces.transfers import CONNECTION_LOST
+from preflight.plugins.accounts import CONNECTION_LOST_KIND, account_for, reconnect
+from preflight.plugins.extensions import AccountParams
 from preflight.plugins.files import failure_kind
 from preflight.plugins.protocol import DeviceInfo
 from preflight.plugins.verify.forwarding import KitForwards
@@ -114,6 +119,24 @@ class _Machine(LocalTarget):
             raise ConfigError(NO_USER_ON_WINDOWS)
         await self._ctx.exec("exit 0")
 
+    def perform(self, method: str, params: Mapping[str, object]) -> dict[str, object]:
+        """Perform an operation as the account that it asks for."""
+        if method == "reconnect":
+            self._wait(reconnect(self._ctx))
+            return {}
+        of_task = self._ctx
+        try:
+            given = {name: value for name, value in params.items() if value is not None}
+            asked = msgspec.convert(given, AccountParams)
+            become = account_for(asked, of_task.become, self.info.runtime_kind)
+        except (PreflightError, ValueError) as exc:
+            raise OperationError(f"{method}: {exc}") from exc
+        self._ctx = msgspec.structs.replace(of_task, become=become)
+        try:
+            return super().perform(method, params)
+        finally:
+            self._ctx = of_task
+
     def _run(
         self, script: str, stdin: bytes = b"", env: Mapping[str, str] | None = None
     ) -> dict[str, object]:
@@ -133,7 +156,7 @@ class _Machine(LocalTarget):
         try:
             return self._wait(work)
         except OperationError as exc:
-            exc.kind = self._wait(failure_kind(path, self._ctx, write=write))
+            exc.kind = exc.kind or self._wait(failure_kind(path, self._ctx, write=write))
             raise
 
     def _wait(self, work: Awaitable[T]) -> T:
@@ -141,6 +164,7 @@ class _Machine(LocalTarget):
         try:
             return asyncio.run_coroutine_threadsafe(limited, self._loop).result()
         except PreflightError as exc:
-            raise OperationError(exc.message) from exc
+            kind = CONNECTION_LOST_KIND if exc.reason in CONNECTION_LOST else ""
+            raise OperationError(exc.message, kind) from exc
         except TimeoutError as exc:
             raise OperationError(f"the operation took longer than {SCRIPT_TIMEOUT_S:g} s") from exc

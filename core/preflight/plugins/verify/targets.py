@@ -152,6 +152,8 @@ class MemoryTarget:
         if method in FORWARD_METHODS:
             self.unsimulated = NO_SERVICES
             raise OperationError(f"{method}: {NO_SERVICES}")
+        if method == "reconnect":
+            return {}
         path = _text(params, "path") if method != "run_command" else ""
         match method:
             case "put_file":
@@ -275,6 +277,8 @@ class LocalTarget:
         """Perform a handle operation and return its result. Raises :class:`OperationError`."""
         try:
             match method:
+                case "reconnect":
+                    return {}
                 case "forward" | "close_forward":
                     return self.forwards.perform(method, params)
                 case "put_file":

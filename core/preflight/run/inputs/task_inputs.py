@@ -52,6 +52,8 @@ from preflight.templating.template import render
 from preflight.warnings import Warn
 
 _IN_CONFIG = "config:"  # before a key of a plugin's config, where it is listed among params
+REPORTED = "validate:sources"
+"""Stands for a param where the sources that a plugin's ``validate`` has named are listed."""
 _MAX_NAMED_FILES = 1000  # beyond it, a refusal names only the source folder
 
 
@@ -64,8 +66,9 @@ class ModuleInputs(NamedTuple):
 
     The first two fields are parts of the declaration of a built-in. The next describe a
     plugin: its executable, its working directory, the last folder to search for a source, its
-    unrendered configuration, the keys in it that are paths, and a function that hashes its other
-    files. The rest is as a built-in declares it.
+    unrendered configuration, the keys in it that are paths, the sources that it has reported by
+    task and target, and a function that hashes its other files. The rest is as a built-in declares
+    it.
     """
 
     sources: SourceParams = SourceParams()
@@ -75,6 +78,7 @@ class ModuleInputs(NamedTuple):
     start: Path = Path()
     config: Mapping[str, object] = {}
     config_paths: tuple[str, ...] = ()
+    reported_sources: Mapping[tuple[str, str], Sequence[str]] = {}
     run_began_at: float = float("inf")  # in Unix time
     own_digests: Callable[[], Mapping[str, str]] = dict
     builds_digest: Callable[[], str] = str  # of the builds for all platforms, if it has several
@@ -147,7 +151,7 @@ class TaskInputs:
     def is_source(self, param: str) -> bool:
         """Return whether a param is meant to name files on the controller."""
         if self.is_plugin:
-            return SOURCE_PARAM.search(param) is not None
+            return param == REPORTED or SOURCE_PARAM.search(param) is not None
         return param in self.module.sources.names
 
     def resolve(self, name: str) -> Path:
@@ -183,8 +187,16 @@ class TaskInputs:
         return [path] if packed.exists(path) and Path(path) != self.resolve(name) else []
 
     def source_names(self) -> dict[str, list[str]]:
-        """Return the names of the sources in the params and in a plugin's config."""
-        return self.param_sources() | self.config_sources()
+        """Return the names of the sources in the params, and those that a plugin adds."""
+        return self.param_sources() | self.config_sources() | self.reported_sources()
+
+    def reported_sources(self) -> dict[str, list[str]]:
+        """Return the names that a plugin's ``validate`` has given, whether they exist or not."""
+        if not self.module.reported_sources:
+            return {}
+        key = self.spec.key, str(self.scope.root.target.get("name"))
+        names = self.module.reported_sources.get(key)
+        return {REPORTED: list(names)} if names else {}
 
     def config_sources(self, *, with_logins: bool = False) -> dict[str, list[str]]:
         """Return the names of what exists at the declared paths of a plugin's config, by key."""

@@ -1,7 +1,8 @@
 """Hash everything on the controller that decides a task's effect: the first half of a fingerprint.
 
 In order: the task as written and its login; a plugin's program, config and own files; then for
-each item its rendered params, its sources and its rendered templates.
+each item its rendered params, its sources and its rendered templates; then the sources that a
+plugin has reported.
 """
 
 from __future__ import annotations
@@ -88,6 +89,7 @@ class BoundInputs:
                 self.digests.append(await self._hash_source(param, name))
                 if param in inputs.module.sources.templates:
                     self.digests.append(hasher.digest(inputs.rendered_template(index, name)))
+        self.digests += await self._hash_reported_sources()
         if inputs.secrets:  # a filter may have disguised one, so that masking does not find it
             hasher.needs_key = True
         self._name_parts(self._secret_values(inputs.secrets))
@@ -102,6 +104,7 @@ class BoundInputs:
         for args in inputs.items.known_args().values():
             for param, name in inputs.sources(args):
                 await self._hash_source(param, name)
+        await self._hash_reported_sources()
         await self._hash_config_sources(lambda _: None)
         become, texts = become_as_written(spec), [*bound_texts(spec), *self._outside_texts()]
         variables = self._used_variables(texts)
@@ -146,6 +149,10 @@ class BoundInputs:
         if self._inputs.is_plugin and self._inputs.is_source(param):
             self.plugin_sources.add(name)
         return self.sources[name]
+
+    async def _hash_reported_sources(self) -> list[str]:
+        reported = self._inputs.reported_sources()
+        return [await self._hash_source(key, name) for key in reported for name in reported[key]]
 
     async def _hash_config_sources(self, warn: Callable[[NamedWarning], None]) -> None:
         names = texts_in(self._inputs.config_sources())

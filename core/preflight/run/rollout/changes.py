@@ -124,7 +124,7 @@ def _leaves(values: Mapping[str, object], path: tuple[str, ...]) -> Iterator[obj
 
 
 def _source_names(inputs: TaskInputs) -> Iterator[tuple[str, str]]:
-    for param, names in inputs.param_sources().items():
+    for param, names in (inputs.param_sources() | inputs.reported_sources()).items():
         if inputs.is_source(param):  # a plugin's other params may name files that it writes
             yield from ((param, name) for name in names)
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager, suppress
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from types import CoroutineType, TracebackType
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
@@ -52,7 +52,8 @@ def _delegate(
     """Return a method that forwards its arguments to the session."""
 
     async def forward(target: SshTarget, /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return await getattr(target.session(), method.__name__)(*args, **kwargs)
+        async with target.in_use() as session:
+            return await getattr(session, method.__name__)(*args, **kwargs)
 
     return forward
 
@@ -74,6 +75,9 @@ class SshTarget:
         self._session: MachineSession | None = None
         self._facts: dict[str, object] | None = None
         self._sudo_source: PasswordSource | None = None
+        self._operations = 0  # those that are running
+        self._is_idle = asyncio.Event()
+        self._logging_out = asyncio.Lock()
 
     def ask_for_sudo_with(self, source: PasswordSource) -> None:
         """See :class:`UsesSudo`."""
@@ -131,6 +135,28 @@ class SshTarget:
         if self._connections is not None:
             await _disconnect(self._connections, self._session)
 
+    @asynccontextmanager
+    async def in_use(self) -> AsyncGenerator[MachineSession]:
+        """Yield the session for one operation, during which :meth:`log_out` has to wait."""
+        async with self._logging_out:
+            self._operations += 1
+        try:
+            yield self.session()
+        finally:
+            self._operations -= 1
+            if not self._operations:
+                self._is_idle.set()
+
+    async def log_out(self) -> None:
+        """See :class:`RenewsLogin`. A Windows session stays, since it holds state of the run."""
+        if self._connections is None or self.info.runtime_kind != "posix-shell":
+            return
+        while self._operations:  # of a background task, which must not lose its connection
+            self._is_idle.clear()
+            await self._is_idle.wait()
+        async with self._logging_out:
+            await _disconnect(self._connections, self._session)
+
     exec = _delegate(Machine.exec)
     put_file = _delegate(Machine.put_file)
     get_file = _delegate(Machine.get_file)
@@ -144,7 +170,8 @@ class SshTarget:
     async def facts(self) -> dict[str, object]:
         """Return the facts, gathering them on first use."""
         if self._facts is None:
-            self._facts = await self.session().facts()
+            async with self.in_use() as session:
+                self._facts = await session.facts()
         return self._facts
 
     async def call(
@@ -181,7 +208,8 @@ class SshTarget:
         if not isinstance(session, FolderTarget):
             message = f"{self.name} does not support folder uploads"
             raise TargetError(message, Reason.UNSUPPORTED_ON_RUNTIME)
-        await session.put_folder(path, source, names)
+        async with self.in_use():
+            await session.put_folder(path, source, names)
 
     async def put_file_then(
         self,
@@ -194,16 +222,17 @@ class SshTarget:
         next_checks: NextChecks | None = None,
     ) -> Answer | None:
         """Replace a file and inspect it; see :class:`ChainingTarget`."""
-        session = cast("ChainingTarget", self.session())
-        return await session.put_file_then(
-            path, data, query, mode=mode, become=become, next_checks=next_checks
-        )
+        async with self.in_use() as session:
+            return await cast("ChainingTarget", session).put_file_then(
+                path, data, query, mode=mode, become=become, next_checks=next_checks
+            )
 
     async def put_parts(
         self, folder: str, parts: Sequence[Part], *, become: Become | None = None
     ) -> None:
         """Write parts of files in place; see :class:`StagingTarget`."""
-        await self.session().put_parts(folder, parts, become=become)
+        async with self.in_use() as session:
+            await session.put_parts(folder, parts, become=become)
 
     async def connect_tcp(self, host: str, port: int, protocol: asyncio.Protocol) -> None:
         """Connect to a service; see :class:`ForwardingTarget`."""

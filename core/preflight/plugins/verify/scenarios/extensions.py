@@ -1,4 +1,4 @@
-"""Scenarios for become, results, file errors, copies, shared work and masking."""
+"""Scenarios for become, results, file errors, copies, shared work, masking and validation."""
 
 from __future__ import annotations
 
@@ -18,14 +18,17 @@ from preflight.plugins.extensions import (
     RESULTS,
     RUN_DATA,
     RUN_TOKEN,
+    VALIDATE,
     CopyParams,
 )
 from preflight.plugins.files import DENIED
 from preflight.plugins.launch import RunData
 from preflight.plugins.protocol import Response, TaskProgressParams
 from preflight.plugins.results import read_details
+from preflight.plugins.validate_call import ValidateResponse
 from preflight.plugins.verify.conversation import (
     RESPONSE_TIMEOUT_S,
+    TARGET,
     ConformanceError,
     Conversation,
     Frame,
@@ -124,6 +127,23 @@ def forwards(kit: Kit) -> None:
                         raise ConformanceError(f"{name}: {exc}") from exc
 
 
+def validates(kit: Kit) -> None:
+    """Call ``validate`` as the host does, before any ``configure`` and without a target."""
+    _require(kit, VALIDATE)
+    params = {"args": kit.args or {}, "config": kit.config, "unknown_params": list[str]()}
+    with kit.start() as conversation:
+        conversation.initialize(capabilities=[VALIDATE], target=dict.fromkeys(TARGET, ""))
+        outcome = conversation.call("validate", params, hold_at=1)
+        if outcome.op_count:
+            raise ConformanceError("validate sent an operation, although it has no target")
+        if outcome.error:
+            raise ConformanceError(f"validate failed: {outcome.error}")
+        try:
+            msgspec.convert(_without_nulls(outcome.result), ValidateResponse)
+        except ValueError as exc:
+            raise ConformanceError(f"the result of validate: {exc}") from exc
+
+
 def _validate_copy(op: Frame, *, has_files: bool) -> None:
     try:
         params = msgspec.convert(_without_nulls(as_dict(op.get("params"))), CopyParams)
@@ -190,4 +210,5 @@ SCENARIOS: dict[str, Scenario] = {
     "V2-EX-05": run_token,
     "V2-EX-06": masks,
     "V2-EX-07": forwards,
+    "V2-EX-09": validates,
 }
