@@ -15,7 +15,7 @@ from preflight.project.actions import name_of
 from preflight.project.inventory.loader import find_project
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.root import CONFIG_NAME, project_folder
-from preflight.warnings import NamedWarning
+from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import with_name
 from preflight_tui.command.shared.flags import (
     add_output_flags,
@@ -85,9 +85,13 @@ def _validate_project(args: Namespace) -> _Result:
     """Validate ``preflight.yml`` on its own."""
     project = find_project(args.playbook)
     policy = project.warning_policy.ignoring(args.ignore_warning)
+    found = [  # only a playbook shows whether a task reads an encrypted file
+        each.with_advisory(True) if each.name is Warn.ANSIBLE_VAULT else each
+        for each in project.warnings
+    ]
     if project.watch_problems:
-        raise policy.refusal(project.watch_problems, project.warnings)
-    warnings = policy.sift(project.warnings)
+        raise policy.refusal(project.watch_problems, found)
+    warnings = policy.sift(found)
     _report(f"{args.playbook}: ok; targets {len(project.hosts)}", warnings, args)
     return {"project": project.project, "targets": len(project.hosts)}, warnings
 

@@ -74,7 +74,7 @@ from preflight.templating.template import UnknownKey
 from preflight.validation.action_inputs import BadInputs, bad_inputs, mistake_warnings
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_overrides import lost_overrides, other_endpoints
-from preflight.validation.ansible_vault import encrypted_variables
+from preflight.validation.ansible_vault import encrypted_variables, without_unread_files
 from preflight.validation.builtin_names import reserved_names, without_own_keys
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
@@ -323,7 +323,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             warnings += blank_command_warnings(commands, self.plans)
         warnings += self.conflicts.warnings
         warnings += self.playbook.role_warnings
-        warnings += encrypted_variables(self.playbook, self.project, self.plans)
+        warnings += encrypted_variables(self.playbook, self.project, self.plans, self.reads)
         lint_warnings = lint_playbook(
             self.playbook,
             self.plans,
@@ -337,8 +337,15 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             only_checks = self.request.dry_run and not self.saves_review
             duplicates = duplicate_addresses(plan.host for plan in self.plans)
             warnings += [warning.with_advisory(only_checks) for warning in duplicates]
-        of_project = self._confirmed(self.project.warnings)
+        of_project = self._confirmed(self.project_warnings())
         return [*of_project, *self.retry_warnings, *warnings, *lint_warnings]
+
+    def project_warnings(self) -> list[NamedWarning]:
+        """Return the warnings about the project, without those that no task gives a cause for."""
+        project, overrides = self.project, _overrides(self.request)
+        return without_unread_files(
+            project.warnings, self.playbook, project, self.plans, self.reads, overrides
+        )
 
     def unnamed_controller(self) -> list[NamedWarning]:
         """Warn if a run would change the controller by accident. ``stage`` changes nothing."""

@@ -37,7 +37,7 @@ def narrowed_to_run(prepared: Prepared, warnings: Iterable[NamedWarning]) -> lis
 
 def refusal_of_run(prepared: Prepared, problems: Iterable[Problem]) -> ConfigError:
     """Return the error for ``problems``, with the project's warnings, which may explain them."""
-    warnings = narrowed_to_run(prepared, prepared.project.warnings)
+    warnings = narrowed_to_run(prepared, prepared.project_warnings())
     return prepared.warning_policy.refusal(problems, warnings)
 
 

@@ -37,7 +37,8 @@ class Warn(WarningName):
 
     ANSIBLE_VAULT = Declared("ansible_vault", Default.ERROR, Topic.PROJECT)
     """A whole file of variables is encrypted with Ansible Vault, so tasks would use default values
-    in place of the encrypted values.
+    in place of the encrypted values. This applies only if a template or a condition of the run may
+    read a variable from the file. The plugin `ansible` leaves the decryption to Ansible.
 
     **Fix:** [Override the
     values](../start/ansible.md#handle-passwords-and-ansible-vault-during-the-migration), and then

@@ -85,7 +85,7 @@ def prepare_request(
         if find_warnings is None:
             raise refusal_of_run(prepared, sort_problems(problems))
         warnings = (
-            sort_problems(find_warnings(prepared)) if is_loaded else prepared.project.warnings
+            sort_problems(find_warnings(prepared)) if is_loaded else prepared.project_warnings()
         )
         raise prepared.warning_policy.refusal(sort_problems(problems), warnings)
     return _with_flag_warnings(prepared, args, is_binding=is_binding)
