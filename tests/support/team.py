@@ -36,6 +36,7 @@ class Team(ExitStack):
         self.folder, self.names, self._keys = folder, names, keys
         self.version = 0
         self._servers: dict[str, ExitStack] = {}
+        self._running: dict[str, Sshd] = {}
         self._ports = {name: self._reserve_port() for name in names}
         login = {"address": "127.0.0.1", "username": keys.me, "private_key": str(keys.key_file)}
         hosts = [{"name": name, "port": port, **login} for name, port in self._ports.items()]
@@ -83,10 +84,14 @@ class Team(ExitStack):
                 f"SetEnv XDG_STATE_HOME={state}",
             )
             self._servers[name] = self.enter_context(ExitStack())
-            self._servers[name].enter_context(server)
+            self._running[name] = self._servers[name].enter_context(server)
 
     def switch_off(self, name: str) -> None:
         self._servers.pop(name).close()
+
+    def logins(self, name: str) -> int:
+        """Return how many logins a machine has accepted since it was switched on."""
+        return (self._running[name].folder / "sshd.log").read_text().count("Accepted publickey")
 
     def page(self, name: str) -> str:
         """Return what a machine shows, or "" if no apply has reached it."""

@@ -1,13 +1,14 @@
 """Find the applies that have come to a run's targets after it, while it waits for others.
 
 This checkout's applies are in its records. Those of other checkouts show in the last-change files
-of the finished targets, which takes a login to each. A run that had finished none when its first
-late target came on asks the playbook's other machines too.
+of the finished targets. A run that had finished none when its first late target came on asks
+the playbook's other machines too.
 """
 
 from __future__ import annotations
 
 import asyncio
+import os
 import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
@@ -18,10 +19,10 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from preflight.engine.note_settings import retried_apply
+from preflight.engine.open_logins import OpenLogins
 from preflight.engine.preparation import Prepared
-from preflight.errors import ConfigError, PreflightError
+from preflight.errors import ConfigError
 from preflight.events import (
-    Diagnostic,
     Event,
     LastChange,
     RunStarted,
@@ -31,17 +32,15 @@ from preflight.events import (
     decode,
 )
 from preflight.history.past_applies import past_applies
-from preflight.interfaces.target import Notice, Target
-from preflight.notes.changes import ChangeNote, ChangeSettings, decode_change_note
+from preflight.notes.changes import ChangeNote, ChangeSettings
 from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.targets import PlaybookTargets
 from preflight.records.run_folders import PastRun, RecordReader, list_runs
 from preflight.request import load_request
 from preflight.run.context import RunContext
-from preflight.system.open_files import connections_that_fit
 from preflight.system.threads import run_in_thread
 
-_LOGIN_TIMEOUT_S = 60.0
 _RESULTS = (b'{"type":"task_finished"', b'{"type":"target_finished"')
 
 
@@ -50,6 +49,7 @@ class LaterApply(NamedTuple):
 
     target: str
     note: ChangeNote
+    shares_file: bool = False  # it has read the playbook of this run, or one of its imports
 
 
 class Survey(NamedTuple):
@@ -67,12 +67,13 @@ class Survey(NamedTuple):
         """Return the latest apply that makes the run of ``own`` out of date for a late target."""
         of_target = (each for each in self.overtaken if each.target == late_target)
         elsewhere = (each for each, targets in self.elsewhere if late_target in targets)
-        replacing = (
+        of_playbook = [
             each
             for each in (*self.changes, *of_target, *elsewhere)
             if (each.note.project, each.note.playbook) == (own.project, own.playbook)
-            and not each.note.is_repeat_of(own)
-        )
+        ]
+        sharing = [each for each in self.changes if each.shares_file]
+        replacing = (each for each in of_playbook + sharing if not each.note.is_repeat_of(own))
         return max(replacing, key=lambda each: each.note.at, default=None)
 
 
@@ -100,8 +101,9 @@ class LaterApplies:
         self._prepared = prepared
         self._hosts = {plan.host.name: plan.host for plan in plans}
         self._context = context
-        concurrency = connections_that_fit(prepared.settings.concurrency or len(plans))
-        self._slots = asyncio.Semaphore(concurrency)
+        concurrency = prepared.settings.concurrency or len(plans)
+        self._machines = OpenLogins(self._hosts, context, concurrency)
+        self._playbook_files = _files_of(prepared.playbook)
         self._started_at = ""
         self._logins: dict[str, TargetReady] = {}
         self._visits: dict[str, _Visit] = {}
@@ -121,6 +123,9 @@ class LaterApplies:
             case _:
                 pass
 
+    async def close(self) -> None:
+        await self._machines.close()
+
     async def survey(self) -> Survey:
         """Return a survey that began after this call. Targets that come on together share one."""
         asked_at = time.monotonic()
@@ -135,17 +140,20 @@ class LaterApplies:
         own, retried = settings.note, await run_in_thread(lambda: self._retried)
         self._asks_others |= not visits
         others = self._other_machines() if self._asks_others else []
-        of_others = await asyncio.gather(*map(self._read_notes_of_other, others))
-        found = await asyncio.gather(*map(self._read_notes, visits))
+        of_others = await asyncio.gather(*map(self._machines.change_notes, others))
+        found = await asyncio.gather(*map(self._machines.change_notes, visits))
         answers = {
             name: notes for name, notes in zip(visits, found, strict=True) if notes is not None
         }
-        noted = [
-            LaterApply(name, note)
+        later = [
+            (name, note)
             for name, notes in answers.items()
             for note in notes
             if _is_later(note, own, visits[name])
         ]
+        playbooks = {(note.project, note.playbook) for _, note in later}
+        sharing = await run_in_thread(lambda: {it for it in playbooks if self._shares_file(*it)})
+        noted = [LaterApply(name, it, (it.project, it.playbook) in sharing) for name, it in later]
         recorded, elsewhere = await run_in_thread(partial(self._read_records, own, visits))
         elsewhere += (
             (LaterApply(name, note), self._hosts.keys())
@@ -179,28 +187,11 @@ class LaterApplies:
             return [h.name for h in hosts if h.name not in self._hosts and not h.out_of_service]
         return []
 
-    async def _read_notes_of_other(self, name: str) -> list[ChangeNote] | None:
-        notices: list[Notice] = []
-        notes = None
-        with suppress(PreflightError):
-            async with self._slots, self._context.other_hosts.log_in(name, notices=notices) as it:
-                notes = None if it is None else _notes(it)
-        for notice in notices:
-            self._context.emit(Diagnostic(level="info", summary=str(notice)))
-        return notes
-
-    async def _read_notes(self, name: str) -> list[ChangeNote] | None:
-        """Return a target's last-change files, or ``None`` if it does not answer."""
-        with suppress(PreflightError, TimeoutError):
-            async with self._slots:
-                target = self._context.make_target(self._hosts[name])
-                try:
-                    async with asyncio.timeout(_LOGIN_TIMEOUT_S):
-                        await target.__aenter__()
-                    return _notes(target)
-                finally:
-                    await target.__aexit__(None, None, None)
-        return None
+    def _shares_file(self, project: str, playbook: str) -> bool:
+        """A last-change file lists no imports, so this checkout's copy has to tell. Blocks."""
+        is_ours = project == self._prepared.project.project
+        other = self._prepared.load_other(playbook) if is_ours else None
+        return other is not None and not self._playbook_files.isdisjoint(_files_of(other))
 
     def _read_records(
         self, own: ChangeNote, visits: dict[str, _Visit]
@@ -233,7 +224,9 @@ class LaterApplies:
                         others.add(result.target)
                 if counts:
                     targets.add(result.target)
-            applies += (LaterApply(name, note) for name in sorted(targets))
+            files = (os.path.realpath(source.file) for source in started.sources)
+            shares_file = not self._playbook_files.isdisjoint(files)
+            applies += (LaterApply(name, note, shares_file) for name in sorted(targets))
             for name in sorted(others):
                 # Edits and `-e` on top of our commit are meant only for the selected machines.
                 is_for_all = note.commit != own.commit or name in self._retried.finished
@@ -242,8 +235,8 @@ class LaterApplies:
         return applies, elsewhere
 
 
-def _notes(target: Target) -> list[ChangeNote]:
-    return [*filter(None, map(decode_change_note, target.account.change_notes))]
+def _files_of(playbook: Playbook) -> set[str]:
+    return {os.path.realpath(file.path) for file in playbook.files}
 
 
 def _replaces_from_elsewhere(

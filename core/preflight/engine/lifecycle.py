@@ -421,6 +421,7 @@ class Engine:
             from preflight.engine.waiting import WaitingRun
 
             waiting = WaitingRun(self._prepared, self._plans, self._context, self._contention)
+            self._stack.push_async_callback(waiting.close)
             await waiting.begin()
             self.bus.add_sink(waiting.follow)
             self._context = replace(self._context, waiting=waiting)

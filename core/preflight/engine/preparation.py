@@ -165,15 +165,15 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         file = working_dir / request.state_file if request.state_file is not None else None
         return StatePaths(self.project.folder, working_dir, file, single_target=self.single_target)
 
+    def load_other(self, name: str) -> Playbook | None:
+        """Return another playbook of the project as it is today, if it exists. Blocks."""
+        path = self.project.folder / name
+        if not os.path.isfile(path):
+            return None
+        return _load_playbook(path, path.parent, self.project, self.discovery.names, locate)[0]
+
     def other_playbooks(self, digests: Digests) -> OtherPlaybooks:
         """Return the playbooks whose state may concern this one's tasks. They load on demand."""
-
-        def load(name: str) -> Playbook | None:
-            path = self.project.folder / name
-            if not os.path.isfile(path):
-                return None
-            return _load_playbook(path, path.parent, self.project, self.discovery.names, locate)[0]
-
         return OtherPlaybooks(
             self.state_paths,
             self.playbook_name,
@@ -182,7 +182,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             project=self.project,
             hosts=[plan.host for plan in self.plans],
             overrides=_overrides(self.request),
-            load=load,
+            load=self.load_other,
         )
 
     @cached_property

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Collection, Sequence
+from functools import partial
 
 from preflight.engine.concurrent_runs import Contention
+from preflight.engine.files_at_start import FilesAtStart
 from preflight.engine.later_applies import LaterApplies, LaterApply
 from preflight.engine.preparation import Prepared
-from preflight.engine.read_files import ReadFiles
 from preflight.events import Diagnostic, Event
 from preflight.plan.planner import TargetPlan
-from preflight.project.tracked_edits import TrackedEdits
 from preflight.run.context import RunContext
 from preflight.system.threads import run_in_thread
 
@@ -40,20 +40,24 @@ class WaitingRun:
             task.barrier for plan in plans if not plan.in_waves for task in plan.tasks
         )
         self._later = LaterApplies(prepared, plans, context)
-        self._edits: TrackedEdits | None = None
         changes = context.change_settings
         self._own = changes.note if changes else None  # a one-off command has none
-        if changes and changes.project_folder and not context.dry_run:
-            is_read = ReadFiles(prepared).include
-            self._edits = TrackedEdits(prepared.project.folder, changes.checkout, is_read)
+        self._files: FilesAtStart | None = None
+        if changes and not (changes.is_bundle or context.dry_run):
+            self._files = FilesAtStart(prepared)
 
     async def begin(self) -> None:
         """Remember the state of the source files."""
-        if self._edits is not None:
-            await run_in_thread(self._edits.remember)
+        if self._files is not None:
+            await run_in_thread(self._files.remember)
+
+    async def close(self) -> None:
+        await self._later.close()
 
     def follow(self, event: Event) -> None:
         self._later.follow(event)
+        if self._files is not None:
+            self._files.follow(event)
 
     async def release(self, target: str) -> None:
         if not self._keeps_targets:
@@ -70,7 +74,7 @@ class WaitingRun:
         survey = await self._later.survey()
         if later := survey.replacing(self._own, target):
             return _replaced(later, command)
-        if self._edits is not None and (path := await run_in_thread(self._edits.first)):
+        if self._files and (path := await run_in_thread(partial(self._files.first_edit, target))):
             return (
                 f"{path} was edited while this run waited, so this run is out of date: "
                 f"finish the edit, and run `{command}`"

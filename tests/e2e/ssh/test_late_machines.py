@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+import shutil
 import signal
 
 import pytest
@@ -108,6 +109,129 @@ def test_edit_of_a_source_during_the_wait_is_not_delivered(team, edit):
     assert team.page("late") == ""
     assert team.start(ana, "apply", "site.yml", "-t", "late").finish() == 0
     assert team.page("late") == (ana / "page.txt").read_text()
+
+
+def use_tasks(clone, *tasks):
+    (clone / "site.yml").write_text(json.dumps({"tasks": tasks}))
+
+
+def sync_build(team, clone, *, before=(), **params):
+    """Let the playbook send the Git-ignored folder ``dist``."""
+    (clone / ".git/info/exclude").write_text("dist\n")
+    (clone / "dist").mkdir()
+    (clone / "dist/index.html").write_text("release")
+    dest = f"{team.folder}/site-{{{{ target.name }}}}"
+    use_tasks(clone, *before, {"sync": {"src": "dist", "dest": dest, **params}})
+
+
+@pytest.mark.tier("full", edit="new file")
+@pytest.mark.tier("full", edit="without Git")
+@pytest.mark.tier("full", edit="named by a fact")
+@pytest.mark.parametrize("edit", ["ignored by Git", "new file", "without Git", "named by a fact"])
+def test_late_machine_does_not_get_a_draft_that_git_does_not_track(team, edit):
+    ana = team.clone("ana")
+    sync_build(team, ana, src="dist/{{ facts.os.family }}" if "fact" in edit else "dist")
+    build = ana / ("dist/linux" if "fact" in edit else "dist")
+    build.mkdir(exist_ok=True)
+    if edit == "without Git":
+        shutil.rmtree(ana / ".git")
+    run = start_waiting(team, ana)
+    (build / ("new.html" if edit == "new file" else "index.html")).write_text("draft")
+    message = end_of_late(team, run)["message"]
+    assert f"{build.relative_to(ana)} was edited while this run waited" in message
+    assert not (team.folder / "site-late").exists()
+
+
+def test_edits_of_what_the_late_machine_does_not_get_stop_nothing(team):
+    ana = team.clone("ana")
+    dest = f"{team.folder}/{{{{ target.name }}}}"
+    before = [
+        {"file": {"src": "{{ target.name }}.txt", "dest": f"{dest}.txt"}},
+        {"file": {"src": "page.txt", "dest": f"{dest}.a"}, "when": "facts.os.family == 'windows'"},
+        {"file": {"src": "page.txt", "dest": f"{dest}.b"}, "tags": ["skipped"]},
+    ]
+    sync_build(team, ana, before=before, exclude=["{{ logs }}"])
+    for name in team.names:
+        (ana / f"{name}.txt").write_text(name)
+    run = start_waiting(team, ana, "--skip-tags", "skipped", "-e", "logs=*.log")
+    shutil.rmtree(ana / "dist")  # a build that gives the same files
+    (ana / "dist").mkdir()
+    (ana / "dist/index.html").write_text("release")
+    for name in ("dist/build.log", "early.txt", "page.txt"):
+        (ana / name).write_text("draft")
+    assert end_of_late(team, run)["status"] == "ok"
+    assert (team.folder / "site-late/index.html").read_text() == "release"
+
+
+@pytest.mark.parametrize("has_draft", [False, pytest.param(True, marks=pytest.mark.tier("full"))])
+def test_what_the_run_builds_itself_is_no_edit(team, has_draft):
+    ana = team.clone("ana")
+    config = json.loads((ana / "preflight.yml").read_text())
+    config["inventory"]["hosts"].append({"name": "here", "transport": "local"})
+    (ana / "preflight.yml").write_text(json.dumps(config))
+    build = {"shell": {"script": f"printf built >{ana}/dist/new"}, "when": "target.name == 'here'"}
+    sync_build(team, ana, before=[build])
+    run = start_waiting(team, ana)
+    if has_draft:
+        (ana / "dist/new").write_text("draft")
+    assert end_of_late(team, run).get("warning") == ("run_outdated" if has_draft else None)
+    assert (team.folder / "site-late/new").exists() != has_draft
+
+
+@pytest.mark.tier("full", other="ana")
+@pytest.mark.tier("full", applied="all.yml")
+@pytest.mark.tier("full", applied="other.yml")
+@pytest.mark.parametrize(
+    ("other", "applied"),
+    [("bob", "notice.yml"), ("ana", "notice.yml"), ("bob", "all.yml"), ("bob", "other.yml")],
+)
+def test_apply_that_shares_a_playbook_file_withdraws_a_notice(team, other, applied):
+    clones = {"ana": team.clone("ana")}
+    (clones["ana"] / "site.yml").rename(clones["ana"] / "notice.yml")
+    (clones["ana"] / "site.yml").write_text("import: [notice.yml]")
+    (clones["ana"] / "all.yml").write_text("import: [site.yml]")
+    team.commit(clones["ana"])
+    clones["bob"] = team.clone("bob")
+    run = start_waiting(team, clones["ana"], "-e", "notice=fire")
+    (team.folder / "page-early").write_text("fire")
+    assert team.start(clones[other], "apply", applied, "-t", "early").finish() == 0
+    if other == "ana":  # her records must be enough
+        team.switch_off("early")
+    end_of_late(team, run)
+    assert team.page("late") == ("2" if applied == "other.yml" else "")
+
+
+@pytest.mark.tier("full", count=30)
+@pytest.mark.parametrize("count", [5, 30])
+def test_machines_that_come_on_one_by_one_cost_two_logins_each(servers, folder, count):
+    with Team(folder, servers.isolated(), [f"pc{number}" for number in range(count)]) as team:
+        ana = team.clone("ana")
+        use_tasks(
+            ana, {"file": {"src": "page.txt", "dest": f"{folder}/page-{{{{ target.name }}}}"}}
+        )
+        run = team.start(ana, *WAIT)
+        for name in team.names:
+            team.switch_on(name)
+            run.wait_for("target_finished", target=name, status="ok")
+        assert run.finish() == 0
+        assert count <= sum(map(team.logins, team.names)) <= 2 * count
+
+
+@pytest.mark.tier("full", is_rebooted=True)
+@pytest.mark.parametrize("is_rebooted", [False, True])
+def test_open_login_notices_a_later_apply(servers, folder, is_rebooted):
+    with Team(folder, servers.isolated(), ["early", "second", "late"]) as team:
+        ana, bob = team.clone("ana"), team.clone("bob")
+        team.switch_on("early")
+        run = start_waiting(team, ana)
+        team.switch_on("second")
+        run.wait_for("target_finished", target="second", status="ok")
+        if is_rebooted:
+            team.switch_off("early")
+            team.switch_on("early")
+        team.commit(bob)
+        assert team.start(bob, "apply", "site.yml", "-t", "early", "--if-busy=leave").finish() == 0
+        assert (end_of_late(team, run)["warning"], team.page("late")) == ("run_outdated", "")
 
 
 @pytest.mark.parametrize("name", ["site.yml", "preflight.yml"])

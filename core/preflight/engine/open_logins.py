@@ -1,0 +1,89 @@
+"""Read the last-change files of machines again and again, over logins that stay open.
+
+A waiting run asks all its finished machines whenever a late one comes on. With a login for each
+question, the logins would grow with the square of the fleet. These logins take no lock.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Mapping
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
+
+from preflight.errors import PreflightError
+from preflight.events import Diagnostic
+from preflight.interfaces.logins import without_logins
+from preflight.interfaces.target import Target
+from preflight.notes.changes import ChangeNote, decode_change_note, file_prefix
+from preflight.notes.storage import are_as_at_login
+from preflight.project.inventory.hosts import Host
+from preflight.run.context import RunContext
+from preflight.system.open_files import connections_that_fit
+
+_LOGIN_TIMEOUT_S = 60.0
+
+
+class OpenLogins:
+    """``hosts`` are the run's own. Any other host gets a login without prompts."""
+
+    def __init__(self, hosts: Mapping[str, Host], context: RunContext, concurrency: int) -> None:
+        self._hosts = hosts
+        self._context = context
+        self._slots = asyncio.Semaphore(connections_that_fit(concurrency))
+        self._open: dict[str, tuple[Target, AsyncExitStack]] = {}
+
+    async def change_notes(self, name: str) -> list[ChangeNote] | None:
+        """Return a machine's last-change files, or ``None`` if it does not answer."""
+        with suppress(PreflightError, TimeoutError):
+            async with self._slots:
+                if target := await self._up_to_date(name) or await self._log_in(name):
+                    return [*filter(None, map(decode_change_note, target.account.change_notes))]
+        return None
+
+    async def close(self) -> None:
+        await asyncio.gather(*map(self._close, [*self._open]))
+
+    async def _up_to_date(self, name: str) -> Target | None:
+        """Return the open login, unless it is lost or what it has found is outdated."""
+        if name not in self._open:
+            return None
+        target, _ = self._open[name]
+        with without_logins():
+            is_posix = target.info.runtime_kind == "posix-shell"
+            if is_posix and await are_as_at_login(target, file_prefix(name)):
+                return target
+        await self._close(name)
+        return None
+
+    async def _log_in(self, name: str) -> Target | None:
+        async with AsyncExitStack() as stack:
+            login = self._own_host(name) if name in self._hosts else self._other_host(name)
+            target = await stack.enter_async_context(login)
+            # Most of the open files are left to the machines that come on.
+            count = len(self._open) + 1
+            if target is not None and connections_that_fit(count, files_each=4) == count:
+                self._open[name] = target, stack.pop_all()
+            return target
+
+    async def _close(self, name: str) -> None:
+        _, stack = self._open.pop(name)
+        with suppress(PreflightError):
+            await stack.aclose()
+
+    @asynccontextmanager
+    async def _own_host(self, name: str) -> AsyncGenerator[Target | None]:
+        target = self._context.make_target(self._hosts[name])
+        try:
+            async with asyncio.timeout(_LOGIN_TIMEOUT_S):
+                await target.__aenter__()
+            yield target
+        finally:
+            await target.__aexit__(None, None, None)
+
+    @asynccontextmanager
+    async def _other_host(self, name: str) -> AsyncGenerator[Target | None]:
+        async with self._context.other_hosts.log_in(name, notices=[]) as target:
+            for notice in target.notices if target else ():  # now, since the login stays open
+                if isinstance(notice, str):
+                    self._context.emit(Diagnostic(level="info", summary=notice))
+            yield target
