@@ -300,6 +300,8 @@ class Outlook(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     waiting items, unless ``intent`` or the task's message already has them. ``behind_links``
     has the paths at which it arrives after a link is switched, of which its diff says nothing.
     ``may_delete`` marks a waiting task that would also delete what earlier ones put in its paths.
+    ``unpredicted`` has what a plugin's checks said when they could not predict their apply, unless
+    the task's message is all that there is to show.
     """
 
     waits_for: list[str] = []
@@ -311,6 +313,7 @@ class Outlook(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     details: list[str] = []
     behind_links: list[str] = []
     may_delete: bool = False
+    unpredicted: list[str] = []
 
 
 class RejectedFile(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

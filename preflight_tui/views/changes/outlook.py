@@ -16,6 +16,7 @@ NameOf = Callable[[str], str]
 """Returns the name of a task, given its key."""
 
 DELETES_UNLISTED = "may also delete what earlier tasks put there"
+_UNPREDICTED = "not all changes can be predicted"
 _MAX_NAMES = 3
 _ADVICE_TO_CREATE = re.compile(r"[:;,] create it first\b.*")
 
@@ -95,8 +96,10 @@ def diff_caption(outlook: Outlook, name_of: NameOf) -> str:
 def preview_lines(
     changes: Sequence[Change], outlook: Outlook, *, whole_digests: bool = False
 ) -> list[Parts]:
-    """Return a task's diff, and the files that go with it."""
-    lines = diff_lines(changes, whole_digests=whole_digests)
+    """Return what a task cannot predict, its diff, and the files that go with it."""
+    notes = (": ".join(filter(None, [_UNPREDICTED, one_line(why)])) for why in outlook.unpredicted)
+    lines: list[Parts] = [[(note, "warning")] for note in notes]
+    lines += diff_lines(changes, whole_digests=whole_digests)
     if outlook.deletes:
         lines.append([("may delete" if outlook.waits_for else "deletes with it", "bold")])
         lines += [[(plain(visible(f"-{path}")), "error")] for path in outlook.deletes]

@@ -126,9 +126,22 @@ def test_status_and_watch_count_only_predicted_changes(site, form):
 
     (site / "a-seen").unlink()
     assert not site.run("check")["Tool"].get("cannot_predict")
-    assert "a hook runs; the rest cannot be predicted" in site.outcome.out
     assert site.exit_code("status", "--exit-code") == 4
     assert site.exit_code("watch") == 4
+
+
+@forms
+@pytest.mark.parametrize("is_seen", [True, False])
+def test_a_dry_run_says_what_it_cannot_predict(site, form, is_seen):
+    site.write(**form)
+    if is_seen:
+        (site / "a-seen").touch()
+    text = preflight(site.folder, "check", "site.yml").out
+    summary = text[text.index("Tool  on a") :]
+    markdown = preflight(site.folder, "check", "site.yml", "--output", "markdown").out
+    for shown in (summary, markdown):
+        assert "be predicted: a hook runs" in shown
+        assert ("present" in shown) != is_seen
 
 
 @forms

@@ -29,6 +29,7 @@ from preflight.sources.digests import Coverage, has_private_file, hash_source
 
 MISSING_PREPARATION = (Reason.MODULE_ERROR, Reason.TARGET_ERROR, Reason.MISSING_PREREQUISITE)
 _RESOLVABLE = (*MISSING_PREPARATION, Reason.UNKNOWN_VALUE, Reason.TEMPLATE_ERROR, Reason.UNHEALTHY)
+_MAX_UNPREDICTED = 5  # each item of a loop may have its own message
 
 
 class RecordingReview(TaskReview):
@@ -56,6 +57,7 @@ class RecordingReview(TaskReview):
         self._as_written: BoundInputs | None = None
         self._waits_for: set[str] = set()  # the earlier tasks that can alter what the check finds
         self._last_result = ItemResult(index=0)  # of the item that was checked last
+        self._unpredicted: dict[str, None] = {}  # the messages of the checks with cannot_predict
         self._is_concluded = False  # makes ``conclude`` run only once
         self.awaits_results = self.may_run_after_all = bool(self._forecast.inputs_wait_for)
 
@@ -77,6 +79,8 @@ class RecordingReview(TaskReview):
 
     def record_check(self, result: ItemResult) -> ItemResult:
         self._last_result = result
+        if result.cannot_predict:
+            self._unpredicted[result.message] = None
         return self._forecast.foresee(result, self._findings.add(result))
 
     async def conclude(self, ctx: TaskContext, failure: PreflightError | None = None) -> None:
@@ -191,6 +195,8 @@ class RecordingReview(TaskReview):
         details += as_written(inputs, mask) if findings.unchecked else []
         details += sorted(line for item in findings.changing.values() for line in item.omitted)
         shown = {path for item in findings.changing.values() for path in item.shown}
+        shows_only_message = not (intent or self._last_result.changes or inputs.items.is_loop)
+        unpredicted = [] if shows_only_message else [*self._unpredicted][:_MAX_UNPREDICTED]
         outlook = Outlook(
             waits_for=pending.latest(self._waits_for),
             intent=intent,
@@ -200,6 +206,7 @@ class RecordingReview(TaskReview):
             needs=pending.latest(pending.needs(inputs.spec)),
             deletes=sorted(findings.deleted - shown),
             behind_links=findings.behind_links,
+            unpredicted=[*map(mask, unpredicted)],
             may_delete=bool(self._waits_for and findings.effects.deletions)
             and not inputs.effects(inputs.spec.params).is_single_file,
         )

@@ -247,7 +247,7 @@ class TaskReport:
             return ": ".join(filter(None, ["cannot be predicted", result.message]))
         if result.cannot_predict:
             self.unapplied.add(CHANGES_ANYTHING)
-            return "; ".join(filter(None, [result.message, "the rest cannot be predicted"]))
+            return ": ".join(filter(None, ["not all changes can be predicted", result.message]))
         if self._context.dry_run and self._spec.changed_when is False:
             return f"{message}; {_READ_ONLY_ADVICE}"
         return message
