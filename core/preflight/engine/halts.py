@@ -171,12 +171,15 @@ async def settle_halts(
 async def _edit_note(plan: TargetPlan, context: RunContext, edit: Callable[[Note], Note]) -> bool:
     """Log in to a machine and ``edit`` its note. Return whether the note was stored."""
     with suppress(PreflightError, TimeoutError):
+        from preflight.run.target.sharing import share_notes  # few runs need it
+
         note = NoteKeeper(context.notes)
         target = note.attach(context.make_target(plan.host))
         try:
             async with asyncio.timeout(_VISIT_TIMEOUT_S) as limit:
                 with context.sudo.postponing(target.name, partial(postpone_timeout, limit)):
                     await target.__aenter__()
+                    await share_notes(target, plan, context)
                 note.open(target)
                 return await note.store(edit)
         finally:

@@ -3,16 +3,26 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Container, Mapping, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 from preflight.engine.queries import connect, mask_credentials
-from preflight.errors import PreflightError
-from preflight.history.changes.database import merge_journals, read_bookmarks
+from preflight.errors import PreflightError, TargetError
+from preflight.events.types import timestamp
+from preflight.history.changes.database import (
+    listed_applies,
+    machines_of,
+    merge_journals,
+    read_bookmarks,
+)
 from preflight.history.changes.journals import JournalPart
 from preflight.history.changes.rows import Bookmark
 from preflight.interfaces.target import Target
+from preflight.notes.changes import ChangeNote, decode_change_note, last_change
+from preflight.notes.identity import former_names
 from preflight.notes.journal import journal_name
+from preflight.notes.shared import read_shared
 from preflight.notes.storage import read_from
 from preflight.project.inventory.hosts import Host
 from preflight.records.last_seen import LastSeenRecorder
@@ -21,14 +31,23 @@ from preflight.system.open_files import connections_that_fit
 _WITHIN_S = 300  # for one machine
 
 
+class Refreshed(NamedTuple):
+    """What has become of one machine's journal."""
+
+    bookmark: Bookmark | None  # None if nothing could be read
+    problem: str = ""  # why it could not be read, or only in part
+    missing_run: str = ""  # a run that has changed the machine, and has no entry
+
+
 async def refresh_journals(
-    project: Path, hosts: Sequence[Host], *, concurrency: int
-) -> dict[str, Bookmark | str]:
-    """Return each host's new bookmark, or why it has none. Raises ``ChangeListError``."""
+    project: Path, hosts: Sequence[Host], inventory: Container[str], *, concurrency: int
+) -> dict[str, Refreshed]:
+    """Read the journals of ``hosts``. ``inventory`` has all names. Raises ``ChangeListError``."""
     known, last_seen = read_bookmarks(project), LastSeenRecorder(project)
     slots = asyncio.Semaphore(connections_that_fit(concurrency))
     parts: list[JournalPart] = []
     problems: dict[str, str] = {}
+    notes: dict[str, list[ChangeNote]] = {}
 
     async def visit(host: Host) -> None:
         try:
@@ -37,7 +56,14 @@ async def refresh_journals(
                 asyncio.timeout(_WITHIN_S) as limit,
                 connect(host, last_seen, limit) as target,
             ):
-                parts.append(await _read(target, known.get(host.name, Bookmark())))
+                account = target.account
+                try:
+                    await read_shared(target)
+                    last_seen.record_last_change(host.name, last_change(account))
+                except TargetError as exc:  # the account's own journal can still be read
+                    problems[host.name] = mask_credentials(exc.message, host)
+                notes[host.name] = [*filter(None, map(decode_change_note, account.change_notes))]
+                parts.append(await _read(target, known.get(host.name, Bookmark()), inventory))
         except PreflightError as exc:
             problems[host.name] = mask_credentials(exc.message, host)
         except TimeoutError:
@@ -50,12 +76,35 @@ async def refresh_journals(
     finally:
         last_seen.save()
     read = merge_journals(project, ((part.machine, *part.read()) for part in parts))
-    return {host.name: read.get(host.name) or problems[host.name] for host in hosts}
+    missing = _without_entry(project, notes, read)
+    return {
+        name: Refreshed(read.get(name), problems.get(name, ""), missing.get(name, ""))
+        for name in (host.name for host in hosts)
+    }
 
 
-async def _read(target: Target, bookmark: Bookmark) -> JournalPart:
-    name = journal_name(target.name)
-    data = await read_from(target, name, bookmark.offset) if bookmark.line else b""
+async def _read(target: Target, bookmark: Bookmark, inventory: Container[str]) -> JournalPart:
+    names = [*map(journal_name, (*former_names(target, inventory), target.name))]
+    data = await read_from(target, names, bookmark.offset) if bookmark.line else b""
     if bookmark.line and data.partition(b"\n")[0] == bookmark.line:
         return JournalPart(target.name, bookmark, data)
-    return JournalPart(target.name, Bookmark(), await read_from(target, name, 0))
+    return JournalPart(target.name, Bookmark(), await read_from(target, names, 0))
+
+
+def _without_entry(
+    project: Path, notes: Mapping[str, Sequence[ChangeNote]], read: Mapping[str, Bookmark]
+) -> dict[str, str]:
+    """Return, by machine, a run that its last-change files name and its journal should have too."""
+    runs = {note.run for each in notes.values() for note in each}
+    applies = [it for it in listed_applies(project, of_journals=True) if it.run_id in runs]
+    listed = {
+        (apply.run_id, machine)
+        for apply, machines in machines_of(project, applies, of_journals=True).items()
+        for machine in machines
+    }
+    return {
+        name: note.run
+        for name, bookmark in read.items()
+        for note in notes[name]
+        if "" < bookmark.since < timestamp(note.at.timestamp()) and (note.run, name) not in listed
+    }

@@ -159,7 +159,8 @@ async def connect(
                 last_seen.record_failure(host.name, "connection timed out")
             raise
         last_seen.record_success(host.name, target.info, target.account.mac)
-        last_seen.record_last_change(host.name, last_change(target.account))
+        if target.account.sharing or not target.account.has_colleagues:  # else it may be outdated
+            last_seen.record_last_change(host.name, last_change(target.account))
         yield target
 
 

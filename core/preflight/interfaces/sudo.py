@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import Protocol, runtime_checkable
 
 from preflight.errors import TargetError, TargetUnreachable
+from preflight.interfaces.target import Become
 
 # Debian installs no sudo if root has a password, and refuses that password over SSH.
 # Its su keeps the caller's PATH, which lacks /usr/sbin. The caller's shell expands $USER.
@@ -78,4 +79,16 @@ class KeepsSudoShells(Protocol):
 
     def outdate_sudo_shells(self) -> None:
         """Have each one replaced before its next use. If that fails, the old one goes on."""
+        ...
+
+
+@runtime_checkable
+class StartsSudoShells(Protocol):
+    """A remote target on which a script can share the round trips of starting sudo."""
+
+    async def start_sudo_shell(self, become: Become, script: str) -> str:
+        """Return the output of ``script``, or "" without running it if the shell has started.
+
+        The shell itself runs the script, which must neither exit nor change its environment.
+        """
         ...

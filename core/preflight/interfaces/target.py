@@ -110,6 +110,10 @@ class Account(msgspec.Struct, kw_only=True):
     own_notes: str = ""
     has_colleagues: bool = False  # other accounts have written to the shared folder
     sharing: Become | None = None  # set if this run uses the shared folder, with the way to root
+    has_unshared: bool = True  # its home may have notes that the shared folder is missing
+    shared_notes: tuple[str, ...] = ()  # what was read from there, each as "NAME TEXT"
+    caller: Account | None = None  # the account that has started a local run with sudo
+    notices: list[str] = []  # what the operator must know about its notes
 
 
 class Source(Protocol):

@@ -282,7 +282,8 @@ class ChangeTracker:
         from preflight.notes.journal import journal_line  # a check does not need it
 
         has_edits = bool(self._settings and self._settings.note.has_edits)
-        return journal_line(target.name, replace(entry, has_edits=has_edits, tasks=tasks))
+        former = self._identity.former_names if self._identity and self.written is None else ()
+        return journal_line(target.name, replace(entry, has_edits=has_edits, tasks=tasks), former)
 
     async def _write(
         self, target: Target, journal: JournalLine | None, *, has_ended: bool = False

@@ -16,13 +16,14 @@ from array import array
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from functools import reduce
 from typing import Literal
 
 import msgspec
 from msgspec.structs import replace
 
 from preflight.interfaces.target import Target
-from preflight.notes.storage import read_file, write_file
+from preflight.notes.storage import read_versions, write_file
 
 _FORMER_VERSIONS = 10  # of one file
 _REMOVED_FILES = 1000
@@ -176,8 +177,37 @@ def after_apply(groups: list[Group], checkout: str, source: Keys, others: Keys) 
 
 async def read_folder_note(target: Target, folder: str) -> FolderNote:
     """Return the note on a folder, or an empty one."""
+    return _decode(reduce(merge_texts, await read_versions(target, _file_name(folder)) or [""]))
+
+
+def merge_texts(older: str, newer: str) -> str:
+    """Join the notes that two accounts have kept separately, so that no file loses its owner."""
+    old, new = _decode(older), _decode(newer)
+    owners = defaultdict[int, "dict[str, None]"](dict)
+    for group in (*old.groups, *new.groups):
+        for key in group.files:
+            owners[key] |= dict.fromkeys(group.checkouts)
+    files = defaultdict[tuple[str, ...], "list[int]"](list)
+    for key, checkouts in owners.items():
+        files[(*checkouts,)[-_CHECKOUTS:]].append(key)
+    histories = old.histories | new.histories
+    for key in old.histories.keys() & new.histories.keys():
+        before, now = old.histories[key], new.histories[key]
+        known = dict.fromkeys((*now.former, before.version, *before.former))
+        former = [each for each in known if each not in (now.version, UNKNOWN, REMOVED)]
+        histories[key] = replace(now, former=tuple(former[:_FORMER_VERSIONS]))
+    merged = FolderNote(
+        histories=histories,
+        is_complete=old.is_complete and new.is_complete,
+        groups=[Group(checkouts, Keys.of(keys)) for checkouts, keys in sorted(files.items())],
+        latest=new.latest or old.latest,
+    )
+    return _encode(merged).decode()
+
+
+def _decode(text: str) -> FolderNote:
     try:
-        note = msgspec.json.decode(await read_file(target, _file_name(folder)), type=_Stored)
+        note = msgspec.json.decode(text, type=_Stored)
     except msgspec.DecodeError:
         return FolderNote()
     return FolderNote(
@@ -191,6 +221,10 @@ async def read_folder_note(target: Target, folder: str) -> FolderNote:
 
 async def write_folder_note(target: Target, folder: str, note: FolderNote) -> bool:
     """Replace the note on a folder, and return whether that worked."""
+    return await write_file(target, _file_name(folder), _encode(note))
+
+
+def _encode(note: FolderNote) -> bytes:
     removed = [key for key, history in note.histories.items() if history.version == REMOVED]
     forgotten = set(removed[:-_REMOVED_FILES])
     histories = {key: history for key, history in note.histories.items() if key not in forgotten}
@@ -199,7 +233,7 @@ async def write_folder_note(target: Target, folder: str, note: FolderNote) -> bo
         stored.files = histories
     else:
         stored.single_files = histories
-    return await write_file(target, _file_name(folder), msgspec.json.encode(stored))
+    return msgspec.json.encode(stored)
 
 
 def _file_name(folder: str) -> str:

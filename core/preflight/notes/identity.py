@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from contextlib import AbstractAsyncContextManager, suppress
 from enum import Enum, auto
 from typing import Literal
@@ -22,7 +22,7 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.interfaces.target import Target
-from preflight.notes.storage import read_file, write_file
+from preflight.notes.storage import read_file, reads_shared, write_file
 from preflight.project.inventory.hosts import Place
 from preflight.warnings import NamedWarning, Warn
 
@@ -67,6 +67,7 @@ class Identity:
         # A name that has left the inventory counts for nothing.
         self._names = [name for name in self._note.names if name in places] if self._note else []
         self._is_noted = any(places[n].is_same_machine(places[target.name]) for n in self._names)
+        self.former_names = [] if self._names else former_names(target, places)
         self.warning: NamedWarning | None = None
 
     async def verify(self, log_in: LogIn, *, is_apply: bool, is_allowed: bool) -> None:
@@ -103,6 +104,12 @@ class Identity:
         )
 
 
+def former_names(target: Target, inventory: Container[str]) -> list[str]:
+    """Return the names that a machine had before it was renamed in the inventory."""
+    note = _own_note(target, target.account.identity_note)
+    return [name for name in note.names if name not in inventory] if note else []
+
+
 async def _relation(target: Target, note: IdentityNote, other: Target) -> _Relation:
     """Compare a target, which has this ``note``, with the host that the note names."""
     ours, theirs = target.account, other.account
@@ -110,10 +117,11 @@ async def _relation(target: Target, note: IdentityNote, other: Target) -> _Relat
         return _Relation.UNKNOWN
     if (ours.machine_id, ours.boot_id) != (theirs.machine_id, theirs.boot_id):
         return _Relation.CLONE
-    # Windows has no boot ID, and containers share one, so only a mark can tell. Each account of a
-    # machine has its own notes.
+    # Windows has no boot ID, and containers share one, so only a mark can tell. Accounts that do
+    # not share their notes cannot see each other's mark.
     marked = replace(note, mark=os.urandom(8).hex())
-    if ours.uid != theirs.uid or not await _store(target, marked):
+    is_visible = ours.uid == theirs.uid or (ours.sharing and reads_shared(theirs))
+    if not is_visible or not await _store(target, marked):
         return _Relation.UNKNOWN
     found = _note_with_its_name(other, await read_file(other, _FILE))
     if _own_note(target, await read_file(target, _FILE)) != marked:  # another run has replaced it

@@ -2,21 +2,21 @@
 
 An apply appends one line before its first change, and one with its tasks after the last. Each line
 is complete in itself, and replaces the earlier ones of its run. No login reads the journal. Anybody
-with the login account can edit it, so its lines are untrusted text.
+with the login account, or with root privileges, can edit it, so its lines are untrusted text.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
 
 import msgspec
 from msgspec.structs import replace
 
 from preflight.notes.storage import (
-    JOURNAL_DAYS,
+    APPLY_BYTES,
     JournalEntry,
     JournalLine,
     JournalTask,
@@ -25,6 +25,7 @@ from preflight.notes.storage import (
 )
 
 _MAX_LINE_BYTES = 32 * 1024  # so that one apply cannot push all others out
+_ALL_BYTES = 16 * 1024 * 1024
 _MAX_TEXT = 200
 _decoder = msgspec.json.Decoder(JournalEntry)
 
@@ -34,8 +35,11 @@ def journal_name(target: str) -> str:
     return f"journal-{name_digest([target])}.ndjson"
 
 
-def journal_line(target: str, entry: JournalEntry) -> JournalLine:
-    """Return an entry as it is written now. If it is too long, its last tasks are only counted."""
+def journal_line(target: str, entry: JournalEntry, former: Sequence[str] = ()) -> JournalLine:
+    """Return an entry as it is written now. If it is too long, its last tasks are only counted.
+
+    ``former`` has the names under which the target has journals from before it was renamed.
+    """
     now, tasks = datetime.now(UTC), entry.tasks
     entry = replace(
         entry,
@@ -45,8 +49,9 @@ def journal_line(target: str, entry: JournalEntry) -> JournalLine:
         program=_storable(entry.program),
         tasks=None if tasks is None else tuple(_fitting(tasks)),
     )
-    first_day = now - timedelta(days=JOURNAL_DAYS)
-    return JournalLine(journal_name(target), _encode(entry), f"{first_day:%Y%m%d}")
+    apply_bytes = APPLY_BYTES if entry.playbook else _ALL_BYTES
+    names = tuple(map(journal_name, former))
+    return JournalLine(journal_name(target), _encode(entry), apply_bytes, names)
 
 
 def decode_entry(line: bytes) -> JournalEntry | None:

@@ -1,60 +1,56 @@
-# Send the account's note of this name, or replace it if there is a text. A note that differs from
-# the known one is sent, and not replaced. The journal gets its line first: see storage.py.
+# Send the note of this name, or replace it if there is a text. A note that differs from the known
+# one is sent, and not replaced. The journal gets its line first: see storage.py.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# (shared-folder.ps1)
 
-function Write-Note([string]$Path, [string]$Text) {
-    $staged = "$Path.$PID"
-    [IO.File]::WriteAllText($staged, $Text)
-    if ([IO.File]::Exists($Path)) { [IO.File]::Replace($staged, $Path, [NullString]::Value) }
-    else { [IO.File]::Move($staged, $Path) }
+# Return the newest lines that fit, in the order of their times.
+function Select-Newest([string[]]$Lines, [int]$Bytes) {
+    if (-not $Lines) { return '' }
+    [Array]::Sort($Lines, [StringComparer]::Ordinal)
+    $text = "`n$($Lines -join "`n")`n"
+    $text.Substring($text.IndexOf([char]10, [Math]::Max(0, $text.Length - $Bytes)) + 1)
 }
 
-function Add-JournalLine([string]$Path, [psobject]$Journal) {
-    $maxBytes = 256KB
-    [IO.File]::AppendAllText($Path, "`n$($Journal.text)`n")
-    $bytes = [IO.File]::ReadAllBytes($Path)
-    $text = [Text.Encoding]::ASCII.GetString($bytes)
-    $start = 0
-    if ($bytes.Length -gt $maxBytes) {
-        $start = $text.IndexOf([char]10, [int]($bytes.Length - $maxBytes * 7 / 8)) + 1
+function Add-JournalLine([string]$Folder, [psobject]$Journal) {
+    $null = [IO.Directory]::CreateDirectory($Folder)
+    $path = [IO.Path]::Combine($Folder, $Journal.name)
+    foreach ($name in $Journal.former) { Add-MissingLines $path (Read-Note ([IO.Path]::Combine($Folder, $name))) }
+    [IO.File]::AppendAllText($path, "`n$($Journal.text)`n")
+    if ([IO.FileInfo]::new($path).Length -le 256KB) { return }
+    $lines = (Read-Note $path).Split([char]10)
+    $applies = Select-Newest @($lines -clike '*,"playbook":"*') $Journal.apply_bytes
+    $commands = Select-Newest @($lines -cnotlike '*,"playbook":"*') ([Math]::Max(16KB, 240KB - $applies.Length))
+    Write-Note $path ($applies + $commands)
+}
+
+if (-not ($Params.text -or $Params.journal)) {
+    $paths = if ($Params.shared) { (Get-NoteVersions $Params.name).Paths } else { [IO.Path]::Combine((Get-HomeNotes), $Params.name) }
+    Send-PreflightResult @{ text = @(foreach ($path in $paths) { Read-Note $path }) -join "`n" }
+    return
+}
+
+$reply = @{}
+try {
+    # The first folder decides. The others have copies, and the home's must not be the newest.
+    $folders = @(Get-HomeNotes)
+    if ($Params.shared) { $folders = (Open-SharedFolder), $folders[0], (Get-SeenFolder) }
+    $notes = @()
+    if ($Params.name) {
+        $found = if ($Params.known) { Read-Note ([IO.Path]::Combine($folders[0], $Params.name)) }
+        if ($found -and -not $found.TrimEnd().Equals($Params.known)) { $reply.text = $found }
+        else { $notes = @($Params) + @($Params.others) }
     }
-    else {
-        $end = 0
-        foreach ($line in $text.Split([char]10) | Select-Object -First 40) {
-            $end += $line.Length + 1
-            if ($line -cmatch '^\{"at":"(\d{4})-(\d\d)-(\d\d)T') {
-                if ([int]($Matches[1] + $Matches[2] + $Matches[3]) -ge [int]$Journal.first_day) { break }
-                $start = $end
-            }
+    foreach ($folder in $folders) {
+        try {
+            if ($Params.journal) { Add-JournalLine $folder $Params.journal }
         }
-    }
-    if ($start -and $start -lt $text.Length) { Write-Note $Path $text.Substring($start) }
-}
-
-$base = $env:LOCALAPPDATA
-if (-not $base) { throw 'the account has no profile' }
-$folder = [IO.Path]::Combine($base, 'preflight-tui', 'notes')
-if ($Params.journal) {
-    try {
-        $null = [IO.Directory]::CreateDirectory($folder)
-        Add-JournalLine ([IO.Path]::Combine($folder, $Params.journal.name)) $Params.journal
-    }
-    catch { Write-Verbose "a journal that cannot be written stops nothing: $_" }
-}
-if (-not $Params.name) { return }
-$path = [IO.Path]::Combine($folder, $Params.name)
-$found = ''
-if (($Params.known -or -not $Params.text) -and [IO.File]::Exists($path)) {
-    $found = [IO.File]::ReadAllText($path)
-}
-if ($found -and -not $found.TrimEnd().Equals($Params.known)) {
-    Send-PreflightResult @{ text = $found }
-}
-elseif ($Params.text) {
-    $null = [IO.Directory]::CreateDirectory($folder)
-    Write-Note $path $Params.text
-    foreach ($other in $Params.others) {
-        Write-Note ([IO.Path]::Combine($folder, $other.name)) $other.text
+        catch { if ($folder -eq $folders[0]) { $reply.unwritten = $true } }
+        try {
+            foreach ($note in $notes) { Write-Note ([IO.Path]::Combine($folder, $note.name)) $note.text }
+        }
+        catch { if ($folder -eq $folders[0]) { throw } }
     }
 }
+catch { $reply = @{ failed = $true; unwritten = $true } }
+Send-PreflightResult $reply

@@ -1,16 +1,22 @@
-# Send a file among the account's notes from an offset on, in Base64. A missing file is empty.
+# Send all copies of some journals, joined, from an offset on, in Base64. A missing file is empty.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# (shared-folder.ps1)
 
-$base = $env:LOCALAPPDATA
-if (-not $base) { throw 'the account has no profile' }
-$path = [IO.Path]::Combine($base, 'preflight-tui', 'notes', $Params.name)
-if (-not [IO.File]::Exists($path)) { return }
-$file = [IO.File]::Open($path, 'Open', 'Read', 'ReadWrite, Delete')
-try {
-    $file.Position = $Params.offset
-    $count = [Math]::Min([long]$Params.limit, [Math]::Max([long]0, $file.Length - $file.Position))
-    $bytes = [IO.BinaryReader]::new($file).ReadBytes($count)
-    Send-PreflightResult @{ text = [Convert]::ToBase64String($bytes) }
+$joined = [IO.MemoryStream]::new()
+foreach ($name in $Params.names) {
+    $paths = [IO.Path]::Combine((Get-HomeNotes), $name)
+    if ($Params.shared) {
+        $versions = Get-NoteVersions $name
+        $paths = if ($versions.HasNews) { $versions.Own, $versions.Shared } else { $versions.Shared }
+    }
+    foreach ($path in $paths) {
+        if (-not [IO.File]::Exists($path)) { continue }
+        $file = [IO.File]::Open($path, 'Open', 'Read', 'ReadWrite, Delete')
+        try { $file.CopyTo($joined) }
+        finally { $file.Dispose() }
+    }
 }
-finally { $file.Dispose() }
+$start = [Math]::Min([long]$Params.offset, $joined.Length)
+$count = [Math]::Min([long]$Params.limit, $joined.Length - $start)
+Send-PreflightResult @{ text = [Convert]::ToBase64String($joined.ToArray(), $start, $count) }

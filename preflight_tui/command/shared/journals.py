@@ -8,7 +8,7 @@ from datetime import datetime
 from pathlib import Path
 
 from preflight.engine.journal_refresh import refresh_journals
-from preflight.engine.queries import resolve_hosts
+from preflight.engine.queries import resolve_hosts_for_sudo
 from preflight.errors import ConfigError
 from preflight.history.changes.rows import ChangeListError
 from preflight.project.inventory.loader import find_project
@@ -32,8 +32,10 @@ def refresh(folder: Path, args: Namespace, machines: Collection[str] | None) -> 
     names = [host.name for host in project.hosts if host.name in (machines or ())]
     if machines is not None and not names:  # they have all left the inventory
         return []
-    hosts = resolve_hosts(project, names, make_prompter(args))
-    reading = refresh_journals(folder, hosts, concurrency=DEFAULT_CONCURRENCY)
+    # If a sudo password cannot be read and is needed, sudo's refusal says so.
+    hosts = resolve_hosts_for_sudo(project, names, make_prompter(args), lambda _warning: None)
+    inventory = {host.name for host in project.hosts}
+    reading = refresh_journals(folder, hosts, inventory, concurrency=DEFAULT_CONCURRENCY)
     try:
         with announce_new_keys(args):
             results = run_until_signal(with_sudo_questions(args, reading))
@@ -41,12 +43,17 @@ def refresh(folder: Path, args: Namespace, machines: Collection[str] | None) -> 
         raise ConfigError(str(exc)) from exc
     problems: list[str] = []
     by_day: dict[str, list[str]] = {}
-    for name, result in results.items():
-        if isinstance(result, str):
-            problems.append(f"cannot read the journal of {plain(name)}: {one_line(result)}")
+    for name, (result, problem, missing_run) in results.items():
+        if problem:
+            part = "shared journal" if result else "journal"
+            problems.append(f"cannot read the {part} of {plain(name)}: {one_line(problem)}")
+        if result is None:
             continue
-        day = result.since and str(datetime.fromisoformat(result.since).astimezone().date())
-        by_day.setdefault(day, []).append(name)
+        if missing_run:
+            print_error(f"{plain(name)}: the journal has no entry for run {one_line(missing_run)}")
+        elif not problem:
+            day = result.since and str(datetime.fromisoformat(result.since).astimezone().date())
+            by_day.setdefault(day, []).append(name)
         if result.damaged:
             lines = "1 damaged line" if result.damaged == 1 else f"{result.damaged} damaged lines"
             print_error(f"the journal of {plain(name)} has {lines}, which this list leaves out")

@@ -238,7 +238,10 @@ def reasons_for(
     reasons = _problem_reasons(status, state, now, is_brief, explains_halts)
     if state is State.UNCHECKED and not reasons:
         has_playbook = status.assessment is not None and status.assessment.playbooks
-        reasons = ["not contacted yet" if has_playbook else "no playbook has run here"]
+        if status.last_change:  # the machine has told of an apply from elsewhere
+            reasons = ["not checked from this checkout yet"]
+        else:
+            reasons = ["not contacted yet" if has_playbook else "no playbook has run here"]
     if state is State.IN_ORDER and status.assessment and status.assessment.ignored:
         first, *others = status.assessment.ignored
         more = f" (and {len(others)} more)" if others else ""

@@ -259,7 +259,7 @@ class TargetReport:
 
     def emit_notices(self, target: Target) -> None:
         """Emit the target's connection notices: warnings once for it, the others once per run."""
-        for notice in target.notices:
+        for notice in (*target.notices, *target.account.notices):
             if isinstance(notice, NamedWarning):
                 self._warn_once(notice)
             else:

@@ -150,7 +150,8 @@ class TargetRun:
             return ending
 
     async def _open_notes(self, target: Target, scope: Scope) -> None:
-        if target.account.own_notes:
+        account = target.account
+        if account.own_notes or account.sharing or account.has_colleagues:
             from preflight.run.target.sharing import share_notes
 
             await share_notes(target, self._plan, self._context, scope)

@@ -9,9 +9,9 @@ from contextlib import suppress
 import msgspec
 
 from preflight.events import TargetInfo
-from preflight.interfaces.target import Account, Become
+from preflight.interfaces.target import Account
 from preflight.notes.changes import file_prefix
-from preflight.notes.storage import SHARED_TOP
+from preflight.notes.storage import LIST_SHARED, login_names
 from preflight.scripting.posix import compact
 from preflight.targets.network import network_fact
 from preflight.targets.posix import overlay
@@ -61,12 +61,20 @@ pf_probe() {
   pf_uid=${4:-} pf_key=${LOGNAME:-${USER-}} pf_value=
   [ "$pf_uid" != 0 ] || pf_key=${SUDO_USER:-root}
   case $pf_key in '' | [!A-Za-z_]* | *[!A-Za-z0-9._@-]*) ;; *) eval "pf_value=~$pf_key" ;; esac
-  [ "$pf_uid" != 0 ] || [ ! "${HOME-}" -ef ~root ] || pf_value=$HOME
+  if [ "$pf_uid" = 0 ] && [ "${HOME-}" -ef ~root ]; then
+    [ "$pf_key" = root ] || [ ! -d "$pf_value" ] || pf_add caller "${SUDO_UID-} $pf_value"
+    pf_value=$HOME
+  fi
   if [ "${HOME-}" -ef "$pf_value" ] && [ "${pf_notes#"$HOME"/}" != "$pf_notes" ]; then
     pf_add own_notes "$pf_notes"
     for pf_file in "${pf_top-}"/account-*; do
       [ ! -d "$pf_file" ] || [ "${pf_file##*-}" = "$pf_uid" ] || pf_add colleague yes
     done
+    if [ "$pf_uid" = 0 ] && [ -n "${pf_top-}" ]; then
+"""
+    + LIST_SHARED
+    + r"""
+    fi
   fi
   for pf_file in "$pf_notes/${pf_note_prefix-}"*.json; do
     [ -f "$pf_file" ] && read -r pf_value <"$pf_file" && pf_add change_note "$pf_value"
@@ -172,8 +180,7 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True):
 
 def probe_for(name: str, note_file: str) -> str:
     """Return the probe for the target called ``name``, which also sends its notes."""
-    names = f"pf_top={SHARED_TOP} pf_note_prefix={file_prefix(name)} pf_note_file={note_file}"
-    return f"{names}\n{PROBE}"
+    return login_names(file_prefix(name), note_file) + PROBE
 
 
 def parse_probe(text: str) -> Probe:
@@ -184,7 +191,7 @@ def parse_probe(text: str) -> Probe:
     # The start time of pid 1 identifies a pid namespace.
     namespace = "".join(values.get("init_stat", "").rpartition(")")[2].split()[19:20])
     scope = (values.get("machine_id") or values.get("hostname", ""), boot_id, namespace)
-    return Probe(
+    probe = Probe(
         info=TargetInfo(
             family=_FAMILIES.get(values.get("kernel", ""), "unknown"),
             name=_unquoted(values.get("ID", "")),
@@ -207,12 +214,16 @@ def parse_probe(text: str) -> Probe:
             identity_note=values.get("identity_note", ""),
             own_notes=values.get("own_notes", ""),
             has_colleagues="colleague" in values,
-            sharing=Become() if uid == "0" and "own_notes" in values else None,
         ),
         pid_scope="-".join(hashlib.sha256(part.encode()).hexdigest()[:6] for part in scope),
         has_gzip="gzip" in values,
         overlay_root="overlay_root" in values,
     )
+    if uid == "0" and "own_notes" in values:
+        from preflight.notes.shared import take_root_login
+
+        take_root_login(probe.account, text)
+    return probe
 
 
 def _unquoted(value: str) -> str:

@@ -151,6 +151,19 @@ class PosixSession:
         """See :class:`KeepsSudoShells`."""
         self._sudo.generation += 1
 
+    async def start_sudo_shell(self, become: Become, script: str) -> str:
+        """See :class:`StartsSudoShells`."""
+        output = ""
+
+        async def start(tried: Become) -> None:
+            nonlocal output
+            output = await self._shells(tried).first.start_with(script)
+
+        needed = effective_become(become, self._sudo_password, is_root=self.account.uid == 0)
+        if needed and self.account.sudo:
+            await self._sudo.authorize(needed, start, self._sudo_source)
+        return output
+
     async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
         """See :class:`MayDiscardChanges`."""
         return await paths_on_overlay(self, paths) if self._probe.overlay_root else []

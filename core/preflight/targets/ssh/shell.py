@@ -238,6 +238,14 @@ class RemoteShell:
         async with self._lock:
             await self._ensure_open()
 
+    async def start_with(self, script: str) -> str:
+        """Open the shells for the first time, and return the output of ``script``."""
+        async with self._lock:
+            self._generation = self._sudo.generation
+            with suppress(TargetUnreachable):  # this may only discover a disconnect
+                return await self.open(script)
+            return await self.open(script)
+
     async def run(
         self,
         command: Command,

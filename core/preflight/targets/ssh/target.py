@@ -12,7 +12,7 @@ from preflight.errors import Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
 from preflight.interfaces.logins import KeyLogin
 from preflight.interfaces.shares import using_shares
-from preflight.interfaces.sudo import KeepsSudoShells, PasswordSource
+from preflight.interfaces.sudo import KeepsSudoShells, PasswordSource, StartsSudoShells
 from preflight.interfaces.target import (
     Account,
     Answer,
@@ -87,6 +87,12 @@ class SshTarget:
         """See :class:`KeepsSudoShells`."""
         if isinstance(self._session, KeepsSudoShells):
             self._session.outdate_sudo_shells()
+
+    async def start_sudo_shell(self, become: Become, script: str) -> str:
+        """See :class:`StartsSudoShells`."""
+        if isinstance(self._session, StartsSudoShells):
+            return await self._session.start_sudo_shell(become, script)
+        return ""
 
     @property
     def info(self) -> TargetInfo:

@@ -7,7 +7,7 @@ from functools import cache
 from importlib.resources import files
 
 from preflight.interfaces.target import Script
-from preflight.notes.shared import powershell_functions
+from preflight.notes.storage import powershell_functions
 
 _AGENT_PARTS = (
     *("protocol", "temporary", "process-tree", "environment", "calls", "programs"),

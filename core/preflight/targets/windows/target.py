@@ -33,6 +33,7 @@ from preflight.interfaces.target import (
 )
 from preflight.interfaces.transfers import Part
 from preflight.notes.changes import file_prefix
+from preflight.notes.shared import take_windows_login
 from preflight.scripting.lines import LiveLines
 from preflight.system.cancellation import run_shielded
 from preflight.targets.windows import scripts
@@ -87,8 +88,8 @@ class WindowsTarget:
             note=str(hello.get("note", "")).strip(),
             machine_id=str(hello.get("machine_id", "")),
             identity_note=str(hello.get("identity_note", "")).strip(),
-            sharing=Become() if hello.get("shared_folder") and hello.get("elevated") else None,
         )
+        take_windows_login(self.account, str(hello.get("shared", "")))
         if hello.get("has_write_filter"):
             warnings = await write_filter_warnings(self, self.name)
             self._notices += warnings

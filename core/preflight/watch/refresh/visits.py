@@ -11,10 +11,11 @@ from typing import TYPE_CHECKING
 from preflight import debug_log
 from preflight.apps import WITHIN_S, failed_listing, list_apps
 from preflight.engine.queries import asking_for_sudo, connect, mask_credentials
-from preflight.errors import ConfigError, PreflightError
+from preflight.errors import ConfigError, PreflightError, TargetError
 from preflight.fetch.follow import last_lines
 from preflight.interfaces.target import Target
-from preflight.notes.changes import newer_commit
+from preflight.notes.changes import last_change, newer_commit
+from preflight.notes.shared import read_shared
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.hosts import Host
 from preflight.records.apps import AppList, save_apps
@@ -176,8 +177,12 @@ class _Visit:
     async def _read(self, target: Target) -> None:
         project, name = self._sources.project, self._host.name
         checkout = await asyncio.shield(self._sources.checkout)
-        newer = newer_commit(target.account, project.project, checkout)
-        self._last_seen.record_newer_commit(name, newer)
+        with suppress(TargetError):  # without the notes of colleagues, what is known stays
+            await read_shared(target)
+            newer = newer_commit(target.account, project.project, checkout)
+            self._last_seen.record_newer_commit(name, newer)
+            if target.account.has_colleagues:
+                self._last_seen.record_last_change(name, last_change(target.account))
         if self._order.is_asked:
             with suppress(PreflightError):  # the facts keep their age
                 facts = await collect_facts(target, {}, lambda _name, _message: None)

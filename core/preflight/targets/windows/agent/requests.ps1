@@ -76,7 +76,7 @@ function Send-Hello([object]$Request) {
         change_notes = [string](Read-Notes $Request.notes)
         note = [string](Read-Notes $Request.note)
         identity_note = [string](Read-Notes 'identity')
-        shared_folder = [string](Get-SharedFolderPath)
+        shared = [string](Read-SharedNotes $Request (Test-Elevated))
         machine_id = [string](Get-MachineId)
         profile = "$env:USERPROFILE"
         hostname = [Environment]::MachineName
