@@ -78,5 +78,8 @@ FAULTS = {
     "loses the last item of an apply": "V2-BA-02",
     "ignores common args": "V2-BA-03",
     "does not recheck": "V2-BA-04",
+    "denies its change": "V2-EX-08",
+    "changed is a string": "V2-EX-08",
+    "works if an apply follows": "V2-EX-08",
 }
 """The single requirement that each fault breaks."""

@@ -16,6 +16,8 @@ EXTENSIONS = (
     "params-schema",
     "become",
     "results",
+    "outcomes",
+    "validate",
     "file-errors",
     "copy",
     "run-data",
@@ -193,6 +195,8 @@ def check(call, args):
     if FAULT == "checks only one file":
         del contents["b"]
     needed = any(contents[name] != TEXTS[name] for name in contents)
+    if FAULT == "cannot predict":
+        return {"needs_change": True, "cannot_predict": True}
     if FAULT == "never converges":
         needed = True
     result = {"needs_change": needed, "message": "looked"}
@@ -221,6 +225,10 @@ def apply(call, args):
     if FAULT == "appends on every apply":
         old = get(call, args["folder"] + "/log") or b""
         put(call, args["folder"] + "/log", old + b"applied\n")
+    if FAULT == "denies its change":
+        return {"changed": False}
+    if FAULT == "changed is a string":
+        return {"changed": "yes"}
     return {"message": "wrote"}
 
 
@@ -261,6 +269,7 @@ METHODS = {
     "check_batch": batch(check),
     "apply_batch": batch(apply),
     "configure": lambda *_: {},
+    "validate": lambda *_: {},
     "initialize": None,
 }
 
@@ -310,6 +319,8 @@ def serve(frame):
     while FAULT == "never answers a check" and method == "check":
         read()
     try:
+        if FAULT == "works if an apply follows" and "apply_follows" in (frame.get("params") or {}):
+            apply(id, frame["params"]["args"])
         result = METHODS.get(method, lambda *_: {})(id, frame.get("params") or {})
     except Cancelled:
         state["calls"] = ()

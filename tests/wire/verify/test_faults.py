@@ -46,7 +46,7 @@ def ids_with(verdicts: dict[str, Verdict], status: str) -> list[str]:
     return [id for id, verdict in verdicts.items() if verdict.status == status]
 
 
-@pytest.mark.parametrize("variant", ["", "unmarked clean-up"])
+@pytest.mark.parametrize("variant", ["", "unmarked clean-up", "cannot predict"])
 def test_correct_plugin_passes(variant: str, tmp_path: Path) -> None:
     verdicts = run_kit(write_faulty_plugin(tmp_path, variant))
     assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
