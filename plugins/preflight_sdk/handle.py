@@ -126,6 +126,7 @@ class Handle:
         env: Mapping[str, str] | None = None,
         check: bool = False,
         stream: bool = False,
+        hide_output: bool = False,
         as_login: bool = False,
         as_user: str = "",
         timeout: float | None = None,
@@ -138,12 +139,15 @@ class Handle:
 
         ``stdin`` and the variables in ``env`` are never recorded, so use them for passwords. On a
         host without ``preflight-tui/input``, they raise HandleError and the script does not run.
+        ``hide_output`` keeps what it prints out of a wire trace too, since it may repeat its input.
         """
         _require_text("run_command", script, ": use shlex.join() to convert a list of arguments")
         params: dict[str, object] = {"script": script, **_command_input(stdin, env or {})}
         if (stdin or env) and not self._ctx.has_capability(INPUT):
             raise HandleError(f"stdin and env need a host with {INPUT}: upgrade preflight-tui")
         params |= self._account(as_login, as_user)
+        if hide_output:
+            params["hide_output"] = True
         is_live = stream and self._ctx.has_capability(STREAM)
         if is_live:
             params["stream"] = True

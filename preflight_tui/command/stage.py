@@ -277,8 +277,8 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
         tasks = (task for plan in prepared.plans for task in plan.all_tasks)
         task = next(task for task in tasks if task.module in shipped)
         problem = (
-            f"a bundle cannot contain the plugin {task.module}: apply this task over SSH, "
-            "or give it a tag and leave it out with --skip-tags"
+            f"a bundle cannot contain the plugin {task.module}: apply this playbook over SSH, "
+            "or move the task to a playbook of its own"
         )
         raise ConfigError([task.problem(problem)])
     staged: dict[tuple[str, str], StagedPlugin] = {}

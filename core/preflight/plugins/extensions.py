@@ -64,6 +64,8 @@ class Extension(NamedTuple):
     """Set if the host offers it only for some targets, to say which. ``pool.py`` adds it there."""
     is_always_in_verify: bool = False
     """Whether every scenario of ``plugin verify`` offers it, since a plugin may depend on it."""
+    is_rare: bool = False
+    """Whether few plugins need it, so that the console does not list it as missing."""
 
 
 EXTENSIONS = {
@@ -221,12 +223,14 @@ EXTENSIONS = {
         otherwise="it gets only its params",
         unit="call",
         rank=22,
+        is_rare=True,
         is_always_in_verify=True,
     ),
     VALIDATE: Extension(
         can="refuse a task before the run begins",
         otherwise="only its schema is checked early",
         rank=23,
+        is_rare=True,
     ),
     FOLDERS: Extension(
         can="upload a new folder in one step",
@@ -264,7 +268,8 @@ class AccountParams(msgspec.Struct, frozen=True, kw_only=True):
 class RunCommandParams(AccountParams, frozen=True):
     """A script for the target's native shell. The untyped members belong to :data:`STREAM`.
 
-    ``stdin``, which is base64 on the wire, and ``env`` belong to :data:`INPUT`.
+    ``stdin``, which is base64 on the wire, and ``env`` belong to :data:`INPUT`. So does
+    ``hide_output``, which only the wire trace reads.
     """
 
     script: str

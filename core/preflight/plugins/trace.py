@@ -8,7 +8,7 @@ Secrets are masked, including inside base64. A plugin that has been given a secr
 may find an earlier one on the target, which masking does not know. So from then on, the files that
 it reads and the old values in its diffs are masked whole.
 
-The ``stdin`` and ``env`` of a command are always masked.
+The ``stdin`` and ``env`` of a command are always masked, and with ``hide_output`` its output too.
 
 A write error ends the file but not the run.
 """
@@ -141,6 +141,7 @@ class Tap:
         self._last_emitted = 0
         self._pending: OrderedDict[tuple[str, object], float] = OrderedDict()
         self._has_secret = False
+        self._hidden_results: set[int | str | None] = set()  # the ids of those commands
         self._failed_tasks: set[str] = set()
         self._holds_failure = False
 
@@ -187,6 +188,8 @@ class Tap:
 
         data = without_input(frame.data) if frame.direction == "in" else frame.data
         text, value = _masked(data, partial(self._mask, frame.direction))
+        if value is not None and self._hide_output(frame.direction, value):
+            text = msgspec.json.encode(value).decode()
         if frame.direction == "in" and _is_mask_request(frame, value):
             # The frame is traced before it is served, so masking does not know its secret yet.
             self._has_secret = True
@@ -199,6 +202,21 @@ class Tap:
         if frame.direction == "out" and "method" in (value or {}) and MASK in text:
             self._has_secret = True
         return text, value
+
+    def _hide_output(self, direction: Direction, value: dict[str, object]) -> bool:
+        """Mask the result of a command with ``hide_output``. Return whether ``value`` is one."""
+        kind, id = _classify(value)
+        if direction == "in" and as_dict(value.get("params")).get("hide_output") is True:
+            self._hidden_results.add(id)
+        if direction == "in" or kind not in ("result", "error") or id not in self._hidden_results:
+            return False
+        self._hidden_results.remove(id)
+        if result := as_dict(value.get("result")):
+            hidden = {name: MASK for name in ("stdout", "stderr") if result.get(name)}
+            value["result"] = {
+                name: result[name] for name in result if name not in _BASE64
+            } | hidden
+        return True
 
     def _mask(self, direction: Direction, text: str, name: str) -> str:
         is_old_value = name == "before" or (name == "plain data" and direction == "out")

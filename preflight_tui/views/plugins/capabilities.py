@@ -130,7 +130,12 @@ def _has_shell(sides: Sequence[Capabilities]) -> bool:
 def _offered(sides: Sequence[Capabilities]) -> list[str]:
     """Return what either side offers and a target can use, with the unknown ones last."""
     offered = {name for side in sides for name in (*side.host, *side.plugin)}
-    known = [name for name in EXTENSIONS if name in offered]
+    asked = {name for side in sides for name in side.plugin}
+    known = [
+        name
+        for name, extension in EXTENSIONS.items()
+        if name in (asked if extension.is_rare else offered)
+    ]
     if not _has_shell(sides):
         known = [name for name in known if not EXTENSIONS[name].needs_shell]
     known.sort(key=lambda name: EXTENSIONS[name].rank)

@@ -228,3 +228,10 @@ def test_verify_calls_validate(site):
     assert site.calls("validate")[0]["name"] == "verify"
     with pytest.raises(ConformanceError, match="validate failed: ZeroDivisionError"):
         verify("1 / 0")
+
+
+def test_stage_refuses_the_shipped_plugin(site):
+    task = {"module": "ansible", "params": {"module": "ping"}}
+    site.tasks(site.first, task)
+    code, text = site.run("stage", "site.yml")
+    assert (code, "a bundle cannot contain the plugin ansible" in text) == (2, True), text

@@ -156,6 +156,7 @@ async def test_a_plugin_tells_a_lost_connection_and_waits_for_its_return(servers
     assert (answer, len(refused)) == (["lost", "lost", "NotFound"], 2)
 
 
+@pytest.mark.tier("full", "local")
 @pytest.mark.parametrize("transport", ["ssh", "local"])
 def test_env_and_stdin_are_in_no_record_trace_or_process_list(servers, folder, tmp_path, transport):
     word = "tok-9f3Kq7ZpW2xv"
@@ -166,6 +167,8 @@ def test_env_and_stdin_are_in_no_record_trace_or_process_list(servers, folder, t
         given = {{"env": {{"WORD": word}}, "stdin": word * (20_000 if n else 1)}}
         result = handle.run_command(script, stream=True, **given, **account)
         assert result.exit_code == 1
+    printed = run('echo "$WORD"; printf "$WORD\\\\377" >&2', env={{"WORD": word}}, hide_output=True)
+    assert printed == word
     raise InvalidParams("a failure has its frames recorded")
     """
     project = tmp_path / "project"
@@ -186,5 +189,5 @@ def test_env_and_stdin_are_in_no_record_trace_or_process_list(servers, folder, t
         outcome = running.end()
     assert "a failure has its frames recorded" in outcome.out
     texts = [path.read_bytes() for path in project.rglob("*") if path.is_file()]
-    for form in (word.encode(), b64encode(word.encode() * 3)[:20]):
+    for form in (word.encode(), b64encode(word.encode())[:20]):
         assert not [text for text in (*texts, repr(outcome).encode()) if form in text]

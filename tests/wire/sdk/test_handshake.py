@@ -42,6 +42,8 @@ EXTENSIONS = [
         "input",
         "unix-forward",
         "outcomes",
+        "accounts",
+        "reconnect",
     )
 ]
 MARKER = Path(__file__).resolve().parents[3] / "plugins" / "preflight-plugin-marker_file"

@@ -46,7 +46,7 @@ def test_changed_plugin_differs(tmp_path):
     [
         ({}, {"capabilities": ["unused", *reversed(HOST_CAPABILITIES)]}, None),
         ({}, {"protocol_version": 5, "max_message_bytes": 2**30, "version": "0", "x": 1}, None),
-        ({"capabilities": [*HOST_CAPABILITIES, FOLDERS]}, {}, "/result/capabilities/3"),
+        ({"capabilities": [*HOST_CAPABILITIES, FOLDERS]}, {}, "/result/capabilities/0"),
         ({}, {"capabilities": [BATCH]}, "/result/capabilities"),
         ({}, {"max_message_bytes": 8192}, "/result/max_message_bytes"),
         ({}, {"protocol_version": 9, "min_protocol_version": 9}, "/result/protocol_version"),

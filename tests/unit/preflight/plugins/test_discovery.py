@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from preflight.plugins.discovery import SearchDirectory, discover, search_path
+from preflight.plugins.discovery import SHIPPED, SearchDirectory, discover, search_path
 from preflight.plugins.exec_errors import command_for
+from preflight.plugins.own_files import own_digests
 
 
 def test_search_order(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -95,3 +96,21 @@ def test_listings_include_unusable_files(
     assert [bool(problem) for problem in problems] == [False, True, True, True]
     assert "rename or remove one" in problems[1]
     assert "chmod +x" in problems[3]
+
+
+@pytest.mark.parametrize("mode", [None, 0o755, 0o644], ids=["none", "own", "unusable"])
+def test_the_shipped_plugin_yields_to_any_file_of_its_name(tmp_path: Path, mode) -> None:
+    own = tmp_path / "preflight-plugin-ansible"
+    if mode is not None:
+        own.write_text("#!/bin/sh\n")
+        own.chmod(mode)
+    discovery = discover([SearchDirectory(folder=tmp_path, source="test")], builtins=())
+    found = [plugin.source for plugin in discovery.including({"ansible"}).plugins]
+    assert found == {None: [SHIPPED], 0o755: ["test"], 0o644: []}[mode]
+    assert ("ansible" in discovery.names) == bool(found)
+
+
+def test_the_whole_package_belongs_to_a_shipped_plugin() -> None:
+    assert {"plugin.py", "params.py"} <= own_digests(
+        discover([], builtins=()).get("ansible").path
+    ).keys()

@@ -21,6 +21,7 @@ HOST, OURS = "host_vars/pi.yml", "ours/host_vars/pi.yml"
 DEFAULTS, VARS = "roles/r/defaults/main.yml", "roles/r/vars/main.yml"
 CONFIG = "inventory: {hosts_file: hosts, vars_dir: [., ours]}\n"
 SECRET = "{{ env.PW }}"
+READS = "{{ password | default(1) }} {{ a | default(1) }}"
 
 
 @pytest.fixture
@@ -51,7 +52,7 @@ def render(ready, text):
 
 @pytest.mark.parametrize("place", [HOST, DEFAULTS, VARS])
 def test_one_warning_whose_advice_is_safe_for_ansible(site, place):
-    (warning,) = all_warnings(site({place: PASSWORD}))
+    (warning,) = all_warnings(site({place: PASSWORD}, reads=READS))
     assert (warning.name, warning.line) == ("ansible_vault", 1)
     assert warning.file.endswith(place)
     assert "secret:NAME in a file that Ansible does not read" in warning.message
@@ -82,12 +83,15 @@ def test_no_warning_once_it_is_overridden(site, files, variables):
 
 def test_warning_stays_while_one_target_lacks_the_value(site):
     hosts = "pi ansible_host=127.0.0.1\nother ansible_host=127.0.0.1 ansible_port=2\n"
-    ready = site({"hosts": hosts, "group_vars/all.yml": PASSWORD, OURS: f"password: '{SECRET}'"})
+    files = {"hosts": hosts, "group_vars/all.yml": PASSWORD, OURS: f"password: '{SECRET}'"}
+    ready = site(files, reads=READS)
     assert [warning.name for warning in all_warnings(ready)] == ["ansible_vault"]
 
 
 def test_value_in_the_inventory_file_is_reported_at_its_line(site):
-    (warning,) = all_warnings(site({"hosts": f"all:\n  hosts:\n    pi:\n      {PASSWORD}\n"}))
+    (warning,) = all_warnings(
+        site({"hosts": f"all:\n  hosts:\n    pi:\n      {PASSWORD}\n"}, reads=READS)
+    )
     assert (warning.name, warning.line) == ("ansible_vault", 4)
 
 
@@ -140,7 +144,7 @@ def test_it_is_never_replaced_by_a_weaker_value_nor_left_out(site, files, text):
 @pytest.mark.tier("quick")
 def test_vars_of_the_project_still_stand_in_but_with_the_warning(site):
     config = f"{CONFIG}vars: {{password: '{SECRET}', a: {{password: '{SECRET}'}}}}"
-    ready = site({"preflight.yml": config, HOST: f"{PASSWORD}\n{MAP}"})
+    ready = site({"preflight.yml": config, HOST: f"{PASSWORD}\n{MAP}"}, reads=READS)
     assert render(ready, "{{ password }} {{ a.password }}") == "new new"
     assert [warning.name for warning in all_warnings(ready)] == ["ansible_vault"] * 2
 
@@ -170,10 +174,24 @@ def test_encrypted_file_of_another_host_is_not_blamed(site):
 
 
 def test_warning_about_an_encrypted_file_says_how_to_end_it(site):
-    (warning,) = all_warnings(site({HOST: WHOLE_FILE}))
+    (warning,) = all_warnings(site({HOST: WHOLE_FILE}, reads=READS))
     assert "a default may take the place" in warning.message
     setting = "warnings: {ansible_vault: ignore}"
     assert setting in warning.message
     assert site({"preflight.yml": CONFIG + setting}).project.warning_levels == {
         "ansible_vault": "ignore"
     }
+
+
+@pytest.mark.parametrize(
+    ("variables", "reads", "is_reported"),
+    [
+        ("", "plain text", False),
+        ("port: 1", "{{ port }}", False),
+        ("web: {port: 1}", "{{ web.port }}", True),  # the file may add keys to a map
+        ("port: '{{ other | default(1) }}'", "{{ port }}", True),
+    ],
+)
+def test_an_encrypted_file_counts_only_if_a_task_could_read_it(site, variables, reads, is_reported):
+    warnings = all_warnings(site({HOST: WHOLE_FILE}, variables, reads))
+    assert [warning.name for warning in warnings] == ["ansible_vault"] * is_reported
