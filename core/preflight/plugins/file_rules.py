@@ -10,7 +10,7 @@ task's params, the handle operations tell it what the plugin reads and writes, a
   that every account can read it. That takes one more round trip, and only for a check with a diff.
 - Any other change is about a *setting*, such as a projector's input. It is hidden only if it looks
   like a credential.
-- The task's param ``show_diff`` overrides both rules.
+- The task's param ``show_diff`` overrides both rules. So does a default of false in the schema.
 
 The same object finds the plugin's source files on the controller, and gives each warning once.
 """
@@ -95,6 +95,8 @@ class FileRules:
         self._params = as_dict(as_dict(schema).get("properties")) if schema else None
         if isinstance(show_diff := args.get("show_diff"), bool):
             self._show_diff[index] = show_diff
+        elif as_dict(as_dict(self._params).get("show_diff")).get("default") is False:
+            self._show_diff[index] = False
         if (mode := known_mode(args.get("mode"))) is not None:
             self._modes[index] = f"{mode:04o}"
         lookup = self._lookup(ctx)
