@@ -1,7 +1,6 @@
 """What the plugin refuses, and what to write instead.
 
-The scan before a run and the guards during a run both take their messages from here. Ansible's own
-process loads this file too, so it may import only the standard library.
+The scan before a run and the guards during a run both take their messages from here.
 """
 
 from __future__ import annotations
@@ -36,6 +35,44 @@ ASYNC = (
     "a task with async keeps running on the machine after a cancel: remove async and poll, unless "
     "the task must outlive the connection"
 )
+NOT_POSIX = (
+    "the plugin ansible only supports POSIX machines: use preflight's own modules for Windows PCs "
+    "and for devices"
+)
+ADD_HOST = (
+    f"no play would run on a machine from add_host, because {_ONE_MACHINE}: add the machine to "
+    "the inventory instead"
+)
+OTHER_ADDRESS = (
+    "the task sets ansible_host, but preflight's connection always leads to the inventory's "
+    "machine: add the other machine to the inventory, and move the task to a play for it"
+)
+NO_PYTHON = (
+    "the machine has no Python, which Ansible's modules need: install it in an earlier task, as in "
+    "`system_package: {packages: [python3]}`"
+)
+SUDO_PASSWORD = (
+    "sudo needs a password, which only preflight can give it: "
+    "add `become: true` to preflight's task"
+)
+
+
+def variable_prompt(variable: str) -> str:
+    """Return the message for a variable in ``vars_prompt`` that the task does not pass."""
+    return f"nobody can answer the prompt for {variable}: set {variable} in the task's `vars`"
+
+
+def other_connection(name: str) -> str:
+    """Return the message for a connection plugin that would bypass preflight."""
+    return (
+        f"the connection {name} would bypass preflight's login: remove `connection` and "
+        "`ansible_connection`, or set them to ssh"
+    )
+
+
+def group_named_like_target(target: str) -> str:
+    """Return the message for a group that Ansible cannot tell from the target."""
+    return f"Ansible takes {target} for the group with that name: rename the group or the machine"
 
 
 def delegation(host: str) -> str:

@@ -1,0 +1,142 @@
+"""Run one job, and answer the requests of the files in ``in_ansible/``."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from preflight_ansible import guards, refusals
+from preflight_ansible.folders import private_folder, run_folder
+from preflight_ansible.job import Job
+from preflight_ansible.process import Exit, Reply, Request, run_ansible
+from preflight_ansible.remote import OPERATIONS, Remote
+from preflight_ansible.report import Failure, Report, Task, place_of
+from preflight_ansible.results import cause_of
+from preflight_sdk import Context, Handle
+
+_ERROR = re.compile(r"^(?:ERROR!|\[ERROR\]:) *", re.MULTILINE)
+_ERROR_PLACE = re.compile(r"^Origin: (.+?:\d+)|appears to be in '(.+?)': line (\d+)", re.MULTILINE)
+_MISSING_PYTHON = re.compile(r"interpreter|python[\d.]*: .*(not found|No such file)", re.IGNORECASE)
+_MAX_ERROR_LINES = 12
+
+
+class _Stop(Exception):
+    """Ansible must not go on, or has nothing left to do."""
+
+
+class Bridge:
+    """One run of Ansible. After :meth:`run`, its attributes describe the outcome."""
+
+    def __init__(self, job: Job, ctx: Context, handle: Handle) -> None:
+        self._job = job
+        self._ctx = ctx
+        self._handle = handle
+        self._remote = Remote(handle, job.become)
+        self._module_cache = Path()
+        self._serial_play: Task | None = None
+        self._step: guards.Step | None = None  # the step that the guards have allowed
+        self.report = Report(handle.output, is_dry_run=job.is_dry_run)
+        self.warnings: list[str] = []
+        self.may_have_acted = False
+        self.error = ""
+        """A refusal, or an error outside any task."""
+        self.stopped_at: Task | None = None
+        """The task at which a dry run has stopped, because it would write."""
+
+    def run(self) -> None:
+        job, ctx = self._job, self._ctx
+        shared = run_folder(ctx.cache_dir, ctx.run.token)
+        self._module_cache = shared.module_cache(job.cache_key())
+        try:
+            with shared.slot(ctx, self._handle), private_folder() as private:
+                environment = job.environment(private, ctx.cache_dir)
+                ended = run_ansible(ctx, job.command(), environment, private, self._serve)
+                self.error = _error_of(ended)
+        except _Stop:
+            pass
+        finally:
+            self._remote.clean_up()
+
+    def describe(self, failure: Failure) -> str:
+        """Return the error of a failed task, with the fix if the cause is how we run Ansible."""
+        cause = cause_of(failure.result)
+        if _MISSING_PYTHON.search(cause) and not self._remote.has_python():
+            return f"{failure.task}: {refusals.NO_PYTHON}"
+        if "sudo: a password is required" in cause and not self._job.become:
+            return f"{failure.task}: {refusals.SUDO_PASSWORD}"
+        return str(failure)
+
+    def _serve(self, request: Request) -> Reply:
+        fields, job, report = request.fields, self._job, self.report
+        if request.kind in OPERATIONS:
+            return self._remote.serve(request, self._step)
+        match request.kind:
+            case "start":
+                return Reply(job.for_hooks(self._module_cache))
+            case "mask":
+                for text in fields["texts"]:
+                    self._handle.mask(text)
+            case "play":
+                play = Task(f"the play for {fields['hosts']}", place_of(fields["path"]))
+                self._refuse(guards.refusal_of_play(fields["hosts"], job.target.name), play)
+                self._serial_play = play if fields["serial"] else None
+            case "prompt":
+                self._refuse(refusals.variable_prompt(fields["name"]), Task("vars_prompt"))
+            case "task":
+                if self._serial_play:  # only now is it certain that the play is for this target
+                    self._refuse(refusals.SERIAL, self._serial_play)
+                self._step = None
+                report.start(**fields)
+            case "step":
+                self._allow(guards.Step(**fields))
+            case "step_skipped":
+                report.mark_unpredictable()
+            case "result":
+                report.finish(**fields)
+            case "variable_read":
+                self._refuse(self._refusal_of_variable(**fields))
+            case "fact_read" if fields["host"] not in (job.target.name, *refusals.CONTROLLER_NAMES):
+                self._refuse(refusals.facts_of_other_host(fields["name"]))
+            case "end":
+                report.rescued = fields["rescued"]
+                raise _Stop  # which saves the time that Python needs to exit
+            case _:
+                pass
+        return Reply()
+
+    def _allow(self, step: guards.Step) -> None:
+        self._refuse(guards.refusal_of_step(step, self._job.target.name, self._job.login))
+        if self._job.is_dry_run and guards.would_write_in_dry_run(step):
+            self.stopped_at = self.report.task
+            raise _Stop
+        if step.is_async and self._step is None:
+            self.warnings.append(f"{self.report.task}: {refusals.ASYNC}")
+        self._step = step
+        self.may_have_acted |= not step.only_reads
+
+    def _refusal_of_variable(self, reason: str, name: str) -> str:
+        if reason == "secret":
+            variable, _, reference = name.rpartition(" ")
+            return refusals.literal_secret(variable, reference)
+        return refusals.variable_not_passed(name, "preflight")
+
+    def _refuse(self, reason: str, culprit: Task | None = None) -> None:
+        """Stop Ansible if there is a reason. A failed task would not do: a role can ignore it."""
+        if reason:
+            task = str(culprit or self.report.task)
+            self.error = f"{task}: {reason}" if task else reason
+            raise _Stop
+
+
+def _error_of(ended: Exit) -> str:
+    """Explain why Ansible has exited before the end of the playbook."""
+    text = _ERROR.split(ended.printed, maxsplit=1)[-1].strip()
+    if not text:
+        return f"ansible-playbook ended unexpectedly, with exit code {ended.code}"
+    lines = [line for line in text.splitlines() if line.strip()]
+    if not _ERROR.search(ended.printed):  # a traceback ends with its cause
+        return f"ansible-playbook failed: {lines[-1]}"
+    message = "\n".join(lines[:_MAX_ERROR_LINES])
+    if found := _ERROR_PLACE.search(text):
+        return f"{place_of(found[1] or f'{found[2]}:{found[3]}')}: {message}"
+    return message

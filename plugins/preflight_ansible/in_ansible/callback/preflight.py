@@ -1,0 +1,86 @@
+"""The callback that reports plays, tasks and results to the plugin, and prints nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import preflight_hooks
+from ansible.plugins.callback import CallbackBase
+from preflight_link import ask
+
+# The plugin needs no other members of a role's results, which may be large.
+_REPORTED = (
+    *("changed", "failed", "skipped", "censored", "diff", "path", "dest", "rc", "warnings"),
+    *("msg", "reason", "message", "stderr", "stdout", "module_stderr", "module_stdout"),
+    *("failed_when_result", "changed_when_result", "assertion", "attempts", "failed_modules"),
+)
+
+
+class CallbackModule(CallbackBase):
+    CALLBACK_VERSION = 2.0
+    CALLBACK_TYPE = "stdout"
+    CALLBACK_NAME = "preflight"
+
+    def v2_playbook_on_play_start(self, play: Any) -> None:
+        hosts = play.hosts if isinstance(play.hosts, list) else [play.hosts]
+        ask("play", hosts=",".join(map(str, hosts)), path=play.get_path(), serial=bool(play.serial))
+
+    def v2_playbook_on_vars_prompt(self, varname: str, *args: Any, **options: Any) -> None:
+        ask("prompt", name=varname)
+
+    def v2_playbook_on_task_start(self, task: Any, is_conditional: bool = False) -> None:
+        ask(
+            "task",
+            name=task.get_name(),
+            path=task.get_path(),
+            action=task.action,
+            depends_on_check_mode="ansible_check_mode" in str(task.when),
+        )
+
+    def v2_playbook_on_handler_task_start(self, task: Any) -> None:
+        self.v2_playbook_on_task_start(task)
+
+    def v2_runner_on_ok(self, result: Any) -> None:
+        self._report("ok", result)
+
+    def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
+        self._report("ignored" if ignore_errors else "failed", result)
+
+    def v2_runner_on_skipped(self, result: Any) -> None:
+        self._report("skipped", result)
+
+    def v2_runner_on_unreachable(self, result: Any) -> None:
+        self._report("ignored" if _part(result, "task").ignore_unreachable else "failed", result)
+
+    def v2_playbook_on_stats(self, stats: Any) -> None:
+        ask("end", rescued=sum(stats.rescued.values()))
+
+    def _report(self, status: str, result: Any) -> None:
+        action = _part(result, "task").action.rpartition(".")[2]
+        is_whole = action == "debug" or bool(preflight_hooks.job["module"])
+        ask("result", status=status, result=self._members(_part(result, "result"), is_whole))
+
+    def _members(self, result: Mapping[str, Any], is_whole: bool) -> dict[str, object]:
+        members = {
+            name: value
+            for name, value in result.items()
+            if name in _REPORTED or (is_whole and not name.startswith(("_ansible", "invocation")))
+        }
+        items = result.get("results")
+        if isinstance(items, list) and all(_is_item(item) for item in items):
+            members["items"] = [
+                {**self._members(item, is_whole), "label": self._get_item_label(item)}
+                for item in items
+            ]
+        return members
+
+
+def _is_item(value: object) -> bool:
+    """Tell the result of a loop item from a module's own ``results``, as those of dnf."""
+    return isinstance(value, Mapping) and ("ansible_loop_var" in value or "censored" in value)
+
+
+def _part(result: Any, name: str) -> Any:
+    """Return a result's ``task`` or ``result``, whose names had an underscore before 2.19."""
+    return getattr(result, name if hasattr(type(result), name) else f"_{name}")

@@ -1,0 +1,117 @@
+"""Pass preflight's values to Ansible, and notice when a task reads a value that would be wrong.
+
+Such a variable is replaced by a template that calls the lookup ``preflight_refuse``. Ansible
+renders a variable only when a task reads it, so a role that never reads it is not refused.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from ansible import template
+from ansible.plugins.loader import lookup_loader
+from ansible.vars.hostvars import HostVarsVars
+from preflight_link import ask
+
+# Since ansible-core 2.19, a string is a template only if it is marked as trusted. Before, it was
+# a template unless it was marked as unsafe.
+_trust = getattr(template, "trust_as_template", None)
+
+_SECRET = re.compile(r"secret:[\w./-]+")
+_LOGIN_SETTING = re.compile(r"ansible_(\w+_)?(pass|password|passphrase|private_key\w*)")
+
+_inventory_address: list[object] = []
+
+
+def as_data(values: dict[str, Any]) -> dict[str, Any]:
+    """Return values that Ansible does not render, even if they contain ``{{``."""
+    if _trust:
+        return values
+    from ansible.utils.unsafe_proxy import wrap_var
+
+    return {name: wrap_var(value) for name, value in values.items()}
+
+
+def refusing(reason: str, name: str) -> str:
+    """Return a value that ends the run when it is read."""
+    text = f"{{{{ lookup('preflight_refuse', '{reason}', '{name.encode().hex()}') }}}}"
+    return _trust(text) if _trust else text
+
+
+def is_redirected(task_vars: Mapping[str, Any]) -> bool:
+    """Return whether a task has another ``ansible_host`` than the inventory gives the target."""
+    return [_address(task_vars)] != _inventory_address
+
+
+def _address(variables: Mapping[str, Any]) -> object:
+    return variables.get("ansible_ssh_host") or variables.get("ansible_host")
+
+
+def guard(job: Mapping[str, Any], manager: Any) -> None:
+    """Guard the variables of the job's target. ``manager`` is Ansible's variable manager."""
+    lookup_loader.add_directory(os.path.join(os.path.dirname(os.path.dirname(__file__)), "lookup"))
+    host = manager._inventory.get_host(job["target"])
+    from_inventory = manager.get_vars(host=host, include_hostvars=False)
+    _inventory_address[:] = [_address(from_inventory)]
+    _guard_values(job, manager, from_inventory)
+    _guard_facts(manager, host)
+
+
+def _guard_values(job: Mapping[str, Any], manager: Any, from_inventory: Mapping[str, Any]) -> None:
+    """Replace the inventory's values that preflight resolves or overrides."""
+    replacements = {
+        name: _without_secrets(name, value)
+        for name, value in from_inventory.items()
+        if name != "vars" and _has_secret(value)
+    }
+    replacements.update({name: refusing("not_passed", name) for name in job["not_passed"]})
+    get_vars = manager.get_vars
+
+    def get_guarded_vars(*args: Any, **options: Any) -> Any:
+        variables = get_vars(*args, **options)
+        if variables.get("inventory_hostname") != job["target"]:
+            return variables
+        for name, replacement in replacements.items():
+            if name not in variables or variables[name] != from_inventory.get(name):
+                continue  # the play, a role or the task's `vars` has its own value
+            if _LOGIN_SETTING.fullmatch(name):  # Ansible reads it for each task, but needs no login
+                del variables[name]
+            else:
+                variables[name] = replacement
+        return variables
+
+    manager.get_vars = get_guarded_vars
+
+
+def _has_secret(value: object) -> bool:
+    if isinstance(value, dict):
+        return any(map(_has_secret, value.values()))
+    if isinstance(value, list):
+        return any(map(_has_secret, value))
+    return isinstance(value, str) and bool(_SECRET.fullmatch(value))
+
+
+def _without_secrets(name: str, value: object) -> object:
+    if isinstance(value, dict):
+        return {key: _without_secrets(name, member) for key, member in value.items()}
+    if isinstance(value, list):
+        return [_without_secrets(name, member) for member in value]
+    return refusing("secret", f"{name} {value}") if _has_secret(value) else value
+
+
+def _guard_facts(manager: Any, target: Any) -> None:
+    """Refuse to read another machine's fact, which ``default`` would silently replace."""
+    get_item = HostVarsVars.__getitem__
+
+    def get_guarded_item(variables: Any, name: Any) -> Any:
+        if name not in variables and str(name).startswith("ansible_"):
+            facts = manager.get_vars(host=target, include_hostvars=False).get("ansible_facts", {})
+            if name[len("ansible_") :] in facts:
+                host = get_item(variables, "inventory_hostname")
+                ask("fact_read", host=host, name=name)
+        return get_item(variables, name)
+
+    HostVarsVars.__getitem__ = get_guarded_item

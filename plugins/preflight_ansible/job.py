@@ -1,0 +1,76 @@
+"""Describe to Ansible what one task should run on one target."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from preflight_ansible.installation import IN_ANSIBLE, ansible_environment
+from preflight_ansible.params import Params
+from preflight_sdk import Inventory
+
+
+@dataclass(frozen=True)
+class Job:
+    """One run of ``ansible-playbook``."""
+
+    program: Path
+    params: Params
+    is_dry_run: bool
+    target: Inventory
+    login: str
+    become: str
+    """The account of the task's ``become``, or an empty string."""
+
+    def command(self) -> list[str]:
+        """Return the command line, which has no values of variables."""
+        target = self.target
+        command = [str(self.program), f"--limit={target.name}", f"--user={self.login}"]
+        command += [f"--inventory={source}" for source in (*target.ansible_paths, "preflight,")]
+        if self.become and not self.params.playbook:
+            command += ["--become", f"--become-user={self.become}"]
+        if self.is_dry_run:
+            command += ["--check", "--diff"]
+        return [*command, self.params.playbook or self._any_file()]
+
+    def _any_file(self) -> str:
+        """Return a file whose folder Ansible searches for plugins. The hooks supply the play."""
+        folder = Path(self.target.playbook_folder).absolute()
+        return str(next(path for path in folder.iterdir() if path.is_file()))
+
+    def environment(self, private: Path, cache: Path) -> dict[str, str]:
+        environment = {
+            # Without bytecode, compiling Ansible would cost more than running it. A folder of our
+            # own also works if Ansible's is read-only, and keeps __pycache__ out of the roles.
+            "PYTHONPYCACHEPREFIX": str(cache / "bytecode"),
+            **ansible_environment(),
+            "ANSIBLE_INVENTORY_PLUGINS": str(IN_ANSIBLE / "inventory"),
+            "ANSIBLE_INVENTORY_ENABLED": "preflight,host_list,script,auto,yaml,ini,toml",
+            "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED": "1",
+            "ANSIBLE_LOCAL_TEMP": str(private),
+            "ANSIBLE_DIFF_ALWAYS": "0",
+        }
+        environment.pop("PYTHONDONTWRITEBYTECODE", None)
+        return environment
+
+    def cache_key(self) -> str:
+        """Return what decides which file Ansible finds for a module's name."""
+        params = self.params
+        return repr((self.target.playbook_folder, params.playbook, params.roles, params.tasks))
+
+    def for_hooks(self, module_cache: Path) -> dict[str, object]:
+        """Return what the files in ``in_ansible/`` know as ``job``."""
+        not_passed = [
+            name
+            for name in self.target.variables
+            if name not in self.params.vars and not name.startswith("ansible_")
+        ]
+        return {
+            **vars(self.params),
+            "target": self.target.name,
+            "address": self.target.address,
+            "groups": self.target.groups,
+            "has_sudo": bool(self.become),
+            "not_passed": not_passed,
+            "module_cache": str(module_cache),
+        }
