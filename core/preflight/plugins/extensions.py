@@ -196,7 +196,7 @@ EXTENSIONS = {
         is_always_in_verify=True,
     ),
     OUTCOMES: Extension(
-        can="leave the outcome open until its apply",
+        can="report no change, or no prediction",
         otherwise="each apply counts as a change",
         unit="report",
         rank=12,
