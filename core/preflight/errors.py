@@ -60,6 +60,7 @@ class Reason(StrEnum):
     NOT_RESUMABLE = "not_resumable"
     STALE_RETRY = "stale_retry"
     OVERLAPPED = "overlapped"
+    TARGET_BUSY = "target_busy"
     TAG_FILTERED = "tag-filtered"
     WHEN_FALSE = "when-condition-false"
     DEPENDENCY_FAILED = "dependency-failed"

@@ -27,6 +27,7 @@ from preflight.events import (
     RolloutPlanned,
     RunFinished,
     RunStarted,
+    TargetBusy,
     TargetFinished,
     TargetOpCancelled,
     TargetReady,
@@ -316,6 +317,8 @@ class Store:
                 self.grid.rollout_planned(event, self.waves.outcome.called)
             case TargetWaiting():
                 self.grid.target_waiting(event)
+            case TargetBusy():
+                self.grid.target_busy(event)
             case TargetReady():
                 self.grid.target_ready(event)
             case TargetUnreachableEvent():

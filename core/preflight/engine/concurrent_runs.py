@@ -1,4 +1,6 @@
-"""Detect other runs of the project that are using the same targets.
+"""Detect other runs from this checkout that are using the same targets.
+
+Applies from other checkouts meet at each machine's lock: see ``run/target/machine_lock.py``.
 
 A run counts while its socket listens. Its ``run_started`` names its targets, and until then its
 *claim* does. Runs that may wait or leave look and claim under one lock. An apply that yields to
@@ -37,6 +39,7 @@ from preflight.warnings import NamedWarning, Warn
 
 if TYPE_CHECKING:
     from preflight.engine.preparation import Prepared
+    from preflight.notes.changes import IfLocked
 
 _CLAIM_NAME = "claim.json"
 _RELEASED_NAME = "released"
@@ -212,12 +215,32 @@ def waits_by_default(request: Request) -> bool:
     """Return whether a playbook's run should wait for other applies without ``--if-busy``."""
     if request.if_busy is not None or request.dry_run:
         return False
+    return not (_is_urgent(request) or _is_started_by_task())
+
+
+def if_locked(prepared: Prepared) -> IfLocked:
+    """Return what an apply does if another one, from any checkout, holds a machine's lock."""
+    request, policy = prepared.request, prepared.warning_policy
+    if request.if_busy == "leave":
+        return "leave"
+    if _is_started_by_task():
+        return "join"
+    if request.if_busy == "wait":
+        return "wait"
+    if request.if_busy == "go" or _is_urgent(request) or policy.is_ignored(Warn.TARGET_BUSY):
+        return "pass"
+    return "leave" if policy.is_error(Warn.TARGET_BUSY) else "default"
+
+
+def _is_urgent(request: Request) -> bool:
     flags = request.rollout  # the playbook's own section says nothing about urgency
-    is_urgent = (
-        flags.waves in ("rest", ["rest"]) and flags.soak is not None and not parse_soak(flags.soak)
-    )
-    is_started_by_task = MARK in os.environ  # that task's run is waiting for this one
-    return not (is_urgent or is_started_by_task)
+    is_one_wave = flags.waves in ("rest", ["rest"])
+    return is_one_wave and flags.soak is not None and not parse_soak(flags.soak)
+
+
+def _is_started_by_task() -> bool:
+    """That task's run is waiting for this one."""
+    return MARK in os.environ
 
 
 def find_active_runs(

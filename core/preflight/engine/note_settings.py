@@ -8,6 +8,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from preflight.engine.concurrent_runs import if_locked
 from preflight.engine.preparation import Prepared
 from preflight.engine.read_files import ReadFiles
 from preflight.engine.run_config import task_definitions
@@ -138,7 +139,8 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         variant=checkout.variant,
         may_have_extra_vars=bool(request.overrides or request.secret_vars or request.bundle),
     )
-    changing = [task for task in prepared.playbook.main_tasks if not task.read_only]
+    tasks = prepared.playbook.main_tasks
+    changing = [task for task in tasks if not (task.read_only or task.changed_when is False)]
     return ChangeSettings(
         note=note,
         checkout=checkout,
@@ -146,6 +148,8 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         uncertain_tasks=frozenset(task.key for task in changing if task.changed_when is not None),
         own_runs=_recorded_runs(prepared),
         runs_all_tasks=not (request.tags or request.skip_tags or request.retry),
+        if_locked=if_locked(prepared),
+        retried_run=request.retry.run_id if request.retry else "",
         is_bundle=request.bundle,
         only_checks=request.dry_run and not prepared.saves_review,
         project_folder=str(project.folder) if checkout.committed_at and not request.bundle else "",

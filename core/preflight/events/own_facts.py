@@ -33,6 +33,7 @@ _BY_TYPE: dict[type[msgspec.Struct], tuple[str, ...]] = {
     types.RolloutChanged: ("waits_for", "advice"),
     types.RolloutPlanned: ("in_order", "offline"),
     types.RunStarted: ("path", "retry_of", "halted_at", "plugin_digests"),
+    types.TargetBusy: ("playbook", "run", "since"),
     types.TargetFinished: ("health_digest",),
     types.TargetReady: ("mac",),
     types.TargetStarted: ("groups",),

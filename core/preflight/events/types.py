@@ -490,6 +490,20 @@ class TargetWaiting(Event, frozen=True, kw_only=True, tag="target_waiting"):
     remaining_ms: int
 
 
+class TargetBusy(Event, frozen=True, kw_only=True, tag="target_busy"):
+    """The target waits for its lock, which ``user``'s apply has held ``since`` that time.
+
+    ``remaining_ms`` is null without a time limit, and 0 if that apply has ended already. The target
+    then starts again from its first task, and the new results replace those that it has reported.
+    """
+
+    user: str
+    playbook: str
+    run: str
+    since: str
+    remaining_ms: int | None = None
+
+
 class TargetReady(Event, frozen=True, kw_only=True, tag="target_ready"):
     """The target answered its probe. ``mac`` belongs to its main network adapter.
 
@@ -1059,6 +1073,7 @@ AnyEvent: TypeAlias = (
     RunStarted
     | TargetStarted
     | TargetWaiting
+    | TargetBusy
     | TargetReady
     | TargetUnreachableEvent
     | PlanRefused

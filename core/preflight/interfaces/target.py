@@ -106,6 +106,7 @@ class Account(msgspec.Struct, kw_only=True):
     note: str = ""  # the content of the target's ``note_file``
     machine_id: str = ""  # of the installation; a careless clone has that of its original
     identity_note: str = ""  # see preflight.notes.identity
+    locks: tuple[str, ...] = ()  # see preflight.notes.lock
     # The folder of its notes, or empty if the login's home is not the account's and shares nothing.
     own_notes: str = ""
     has_colleagues: bool = False  # other accounts have written to the shared folder
@@ -249,6 +250,25 @@ class Device(Protocol):
 
     endpoint: tuple[str, int]
     """The address and the port for its plugins. The port is 0 if the inventory has none."""
+
+
+class ConnectionProcess(NamedTuple):
+    """A process on a target. The ``token`` tells it from one with the same pid after a reboot."""
+
+    pid: int
+    token: str
+
+
+@runtime_checkable
+class HoldsLocks(Protocol):
+    """A target on which a process ends with the connection, and so can hold a lock."""
+
+    async def connection_process(self) -> ConnectionProcess | None:
+        """Return that process, if the machine can have one.
+
+        This costs a round trip only if the connection or the process has to be replaced.
+        """
+        ...
 
 
 @runtime_checkable

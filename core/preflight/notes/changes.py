@@ -20,7 +20,6 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.advice import Advice
-from preflight.errors import NotStartedError, Reason
 from preflight.events import LastChange, NewerCommit
 from preflight.events.types import timestamp
 from preflight.interfaces.logins import without_logins
@@ -32,7 +31,6 @@ from preflight.notes.storage import (
     exchange,
     is_plausible,
     name_digest,
-    write_file,
 )
 from preflight.project.checkout import Checkout, find_edit
 from preflight.project.inventory.hosts import Place
@@ -43,8 +41,10 @@ from preflight.warnings.names import OwnCommitWarning
 if TYPE_CHECKING:
     from preflight.notes.identity import Identity, LogIn
 
+IfLocked = Literal["default", "wait", "leave", "pass", "join"]
+"""What an apply does if another holds a machine's lock. Only ``pass`` makes that other one fail."""
+
 _SHORT_HASH = 7
-_NO_NOTE = b"-"  # differs from every note, whereas an empty text would not be compared
 _GO_BACK = f"or {Advice.GO_BACK.format(warning=Warn.NEWER_COMMIT)}"
 
 
@@ -71,9 +71,7 @@ class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
     twins: int = 0
     owner: str = ""
     may_have_extra_vars: bool = True  # from `-e`, which earlier releases did not note
-    has_ended: bool = (
-        False  # a run that has logged in meanwhile thus sees that the file was written
-    )
+    has_ended: bool = False  # only 0.18.0 sets it, for its way of finding overlaps
 
     def is_repeat_of(self, other: ChangeNote) -> bool:
         """Return whether both runs apply the same: one commit, without edits and without ``-e``."""
@@ -109,6 +107,8 @@ class ChangeSettings(msgspec.Struct, frozen=True, kw_only=True):
     is_bundle: bool = False
     only_checks: bool = False  # and saves no review, so that nothing can be undone
     project_folder: str = ""  # empty if Git cannot be asked about it again
+    if_locked: IfLocked = "default"
+    retried_run: str = ""
     places: dict[str, Place] = {}  # of the inventory's remote hosts, by name
 
 
@@ -117,11 +117,9 @@ class ChangeTracker:
 
     The *opening* write comes before the first change if possible. The note is then there even if
     the run is cancelled, or cuts its own connection. An upload to a staging folder is no change
-    yet. The note is corrected if a task sends an edit that was saved during the run. The *closing*
-    write follows the last task. Both also add a line to the target's journal.
-
-    No write replaces the note of an *overlapping* run: one that has written it since our login, and
-    is no repeat. Of two runs that mix their changes, at least one thus finds the other, and fails.
+    yet. The note is corrected if a task sends an edit that was saved during the run. The opening
+    write also adds a line to the target's journal, and the *closing* write after the last task adds
+    another. The caller holds the machine's lock.
     """
 
     def __init__(
@@ -133,9 +131,8 @@ class ChangeTracker:
         self._settings = settings
         self._tell = tell
         self._entry = entry
-        self._known = ""  # the text of this playbook's note, as last read or written
+        self._known = ""  # the text of the note that this run has written
         self._is_open = False  # the journal may have a line that says so
-        self._overlapping: ChangeNote | None = None
         self._account: Account | None = None  # as the last login found it
         self._identity: Identity | None = None  # likewise
         self._has_tried = False
@@ -155,7 +152,6 @@ class ChangeTracker:
         if (settings := self._settings) is None:
             return None
         self._account = account
-        self._known = _text_of_playbook(account, settings.note)
         self.overrules_note = _is_overruled(account, settings)
         if warning := _warning(account, settings):
             warning.is_advisory = settings.only_checks
@@ -183,18 +179,6 @@ class ChangeTracker:
         is_comparable = any(note.run == run for note in _notes_to_compare(account, settings))
         return is_comparable and _warning(account, settings) is None
 
-    @property
-    def overlap(self) -> str:
-        """Why the target fails, if another apply of this playbook has overlapped with this one."""
-        if (other := self._overlapping) is None:
-            return ""
-        is_same = self._settings is None or other.commit in ("", self._settings.note.commit)
-        pull = "" if is_same else "pull or merge that commit if it is missing here, "
-        return (
-            f"{_describe_run(other)} has overlapped with this apply, so the machine may have parts "
-            f"of both: {pull}agree on which version is right, and apply it again"
-        )
-
     def applies_since_login(self, account: Account) -> str:
         """Describe the applies of other playbooks that a later login has found, or return ""."""
         if not (self._account and self._settings):
@@ -208,20 +192,12 @@ class ChangeTracker:
         """Write this run's note even though nothing changed. See ``overrules_note``."""
         async with self._writing:
             if self._settings and not self._has_tried:
-                await self._write(target, self._journal_line(target, ()), has_ended=True)
-                self._overlapping = None  # this run has mixed nothing in
+                await self._write(target, self._journal_line(target, ()))
 
     async def before_change(self, target: Target, task: str) -> None:
-        """Make the opening write, unless only ``changed_when`` tells of a change.
-
-        Raises :class:`NotStartedError` if another run overlaps with this one.
-        """
+        """Make the opening write, unless only ``changed_when`` tells of a change."""
         if self._settings is None or task in self._settings.certain_tasks:
             await self._open(target)
-        if self._overlapping:
-            error = NotStartedError(self.overlap, Reason.OVERLAPPED)
-            error.may_retry = False
-            raise error
 
     async def after_tasks(self, target: Target, statuses: Mapping[str, str]) -> None:
         """Write the note if a task with ``changed_when`` has turned out to change the target."""
@@ -236,8 +212,8 @@ class ChangeTracker:
                 return
             line = self._journal_line(target, tasks)
             with without_logins():
-                if self._settings and self._is_open and not self._overlapping:
-                    await self._write(target, line, has_ended=True)
+                if self._settings and self._is_open and self.written is None:
+                    await self._write(target, line)
                 elif line:
                     await exchange(target, "", b"", journal=line)
             self._is_open = False
@@ -285,22 +261,16 @@ class ChangeTracker:
         former = self._identity.former_names if self._identity and self.written is None else ()
         return journal_line(target.name, replace(entry, has_edits=has_edits, tasks=tasks), former)
 
-    async def _write(
-        self, target: Target, journal: JournalLine | None, *, has_ended: bool = False
-    ) -> None:
-        """Try to write the note, unless another run overlaps. The caller holds the lock."""
+    async def _write(self, target: Target, journal: JournalLine | None) -> None:
+        """Try to write the note. A correction spares that of an apply that has not waited."""
         assert self._settings is not None
-        note = replace(self._settings.note, has_ended=has_ended)
+        note = self._settings.note
         name = file_name(target.name, note)
         text = json.dumps(msgspec.to_builtins(note), separators=(",", ":"))  # in ASCII
-        content, known = f"{text}\n".encode(), self._known.encode() or _NO_NOTE
+        content, known = f"{text}\n".encode(), self._known.encode()
         is_first = self.written is None
         identity = self._identity.files_to_write() if self._identity and is_first else {}
-        found = await exchange(target, name, content, known, identity, journal)
-        other = decode_change_note(found or "")
-        if other and (other.run, other.at) != (note.run, note.at) and not note.is_repeat_of(other):
-            self._overlapping = other
-        elif found == "" or (found and await write_file(target, name, content, identity)):
+        if await exchange(target, name, content, known, identity, journal) == "":
             self._known, self.written = text, note.summary()
             self._name_unknown_commit()
         self._has_tried = True
@@ -457,14 +427,6 @@ def _of_playbook(notes: list[ChangeNote], settings: ChangeSettings) -> list[Chan
 
 def _missed(notes: list[ChangeNote], checkout: Checkout) -> ChangeNote | None:
     return next((n for n in notes if checkout.has_missed(n.branch, n.authorship, n.twins)), None)
-
-
-def _text_of_playbook(account: Account, own: ChangeNote) -> str:
-    for line in account.change_notes:
-        note = decode_change_note(line)
-        if note and (note.project, note.playbook) == (own.project, own.playbook):
-            return line.strip()
-    return ""
 
 
 def _describe_run(note: ChangeNote) -> str:

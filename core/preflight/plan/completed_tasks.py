@@ -159,14 +159,15 @@ def unfinished_tasks(
 def is_done(status: str, reason: str, *, has_refusal: bool = False) -> bool:
     """Return whether a retry leaves out a task that ended with this status and reason.
 
-    A skipped task is done unless a failure or a review caused the skip. If a review refused any
-    change on the target, the retry enforces that review again, also for the deselected tasks.
+    A skipped task is done unless a failure, a review or the machine's lock caused the skip. If a
+    review refused any change on the target, the retry enforces that review again, also for the
+    deselected tasks.
     """
     if status != "skipped":
         return status in _DONE
     if reason == Reason.NOT_APPROVED:
         return not has_refusal
-    return reason != Reason.DEPENDENCY_FAILED
+    return reason not in (Reason.DEPENDENCY_FAILED, Reason.TARGET_BUSY)
 
 
 def done_tasks(events: Iterable[Event]) -> dict[str, list[str]]:
@@ -175,7 +176,9 @@ def done_tasks(events: Iterable[Event]) -> dict[str, list[str]]:
     refused = {event.target for event in finished if event.reason == Reason.NOT_AS_REVIEWED}
     done: dict[str, list[str]] = {}
     for event in finished:
-        if is_done(event.status, event.reason, has_refusal=event.target in refused):
+        if event.reason == Reason.TARGET_BUSY:  # another apply has outdated the results so far
+            done.pop(event.target, None)
+        elif is_done(event.status, event.reason, has_refusal=event.target in refused):
             done.setdefault(event.target, []).append(event.task)
     return done
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence, Set
 from contextlib import AbstractAsyncContextManager, nullcontext
 from pathlib import Path
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 import msgspec
 
@@ -38,6 +38,9 @@ from preflight.templating.results import Result
 from preflight.templating.scope import FindSecret, Scope, refuse_secret
 from preflight.warnings import NamedWarning
 
+if TYPE_CHECKING:
+    from preflight.run.target.machine_lock import MachineLock
+
 EmitLines = Callable[[TaskOutput, MoreOutput], tuple[list[Line], list[Line]]]
 """Emits lines, and returns the masked lines that were emitted and those that were held back."""
 
@@ -45,6 +48,10 @@ EmitLines = Callable[[TaskOutput, MoreOutput], tuple[list[Line], list[Line]]]
 def discard_lines(_output: TaskOutput, _more: MoreOutput) -> tuple[list[Line], list[Line]]:
     """An :data:`EmitLines` for tasks whose output is not shown."""
     return [], []
+
+
+class StartAgain(Exception):
+    """A task must not make the target's first change, because another apply has come first."""
 
 
 class Modules(Protocol):
@@ -213,6 +220,7 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     skipped_by_tag: frozenset[str] = frozenset()
     note: NoteKeeper = msgspec.field(default_factory=NoteKeeper)
     change_tracker: ChangeTracker = msgspec.field(default_factory=ChangeTracker)
+    lock: MachineLock | None = None  # in the apply of a playbook
     only_checks: bool = False
     """The tasks of an apply stop after their checks, as in a rollout's first check."""
     check_deadline: float = float("inf")  # of a health check, in the loop's time

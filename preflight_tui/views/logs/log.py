@@ -30,6 +30,7 @@ from preflight.events import (
     PluginStderr,
     PluginStopped,
     PluginWarning,
+    TargetBusy,
     TargetFinished,
     TargetReady,
     TargetStarted,
@@ -51,6 +52,7 @@ from preflight_tui.views.tasks.grid import Cell, Grid
 from preflight_tui.views.text.cells import aligned
 from preflight_tui.views.text.clock import format_duration
 from preflight_tui.views.text.console_advice import event_for_console
+from preflight_tui.views.text.locks import describe_lock
 from preflight_tui.views.text.reasons import explain
 from preflight_tui.views.text.sanitize import (
     count_lines,
@@ -140,6 +142,8 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
             info = event.info
             fields = (info.name, info.version, info.arch, info.runtime_kind)
             return [LogRow(ts, "target", " ".join(field for field in fields if field) or "ready")]
+        case TargetBusy():
+            return [LogRow(ts, "target", describe_lock(event))]
         case TargetWaiting():
             return [LogRow(ts, "target", f"offline, waiting: {event.reason}")]
         case TargetUnreachableEvent():

@@ -118,6 +118,8 @@ def status_text(store: Store, number: int, available: int = 10_000) -> Part:
             return f"{start}{text}{more}", "warning"
         text, style = _running_status(store, number, running[-1], available - len(more))
         return f"{text}{more}", style
+    if row.status == "contacting" and row.lock:
+        return row.lock, "warning"
     if row.status == "contacting" and row.was_offline:
         return "offline, waiting", "warning"
     if row.status == "waiting" or grid.is_queued(number):

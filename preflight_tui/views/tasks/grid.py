@@ -17,6 +17,7 @@ from preflight.events import (
     RunFinished,
     RunStarted,
     Status,
+    TargetBusy,
     TargetFinished,
     TargetInfo,
     TargetReady,
@@ -33,6 +34,7 @@ from preflight.events import (
 )
 from preflight_tui.views.tasks.states import NEEDS_ATTENTION, OPEN, RUNNING, State
 from preflight_tui.views.text.clock import parse_timestamp
+from preflight_tui.views.text.locks import describe_lock
 from preflight_tui.views.text.reasons import explain
 from preflight_tui.views.text.sanitize import one_line, plain, plain_output
 
@@ -76,6 +78,8 @@ class Row(msgspec.Struct):
     elapsed_ms: float = 0.0
     has_ended: bool = False
     was_offline: bool = False
+    lock: str = ""
+    """Who holds the lock that it last had to wait for."""
     latest: int = -1
     """The most recently active column, or -1."""
     has_health: bool = False
@@ -247,7 +251,8 @@ class Grid:
 
     def is_queued(self, number: int) -> bool:
         """Return whether a target that is not ready yet has to wait for others to finish."""
-        return self._is_at_concurrency and self.rows[number].status == "contacting"
+        row = self.rows[number]
+        return self._is_at_concurrency and row.status == "contacting" and not row.lock
 
     def update_queue(self) -> None:
         """Count the running targets. No event marks the others, which connect ahead of time."""
@@ -291,7 +296,18 @@ class Grid:
     def target_waiting(self, event: TargetWaiting) -> None:
         """Mark a target as offline while the engine keeps trying to connect."""
         number = self.row_of(event.target)
-        self.rows[number].was_offline = True
+        self.rows[number].was_offline, self.rows[number].lock = True, ""
+        self.dirty.add(number)
+
+    def target_busy(self, event: TargetBusy) -> None:
+        """Show who holds a target's lock, and forget the results of its tasks so far."""
+        number = self.row_of(event.target)
+        row = self.rows[number]
+        row.status, row.lock, row.latest = "contacting", plain(describe_lock(event)), -1
+        for column in range(len(self.columns)):
+            if self.state(number, column) is not State.ABSENT:
+                self.set_state(number, column, State.PENDING)
+                self.details.pop((number, column), None)
         self.dirty.add(number)
 
     def rollout_planned(self, event: RolloutPlanned, begun: set[str]) -> None:

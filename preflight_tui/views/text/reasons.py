@@ -41,6 +41,7 @@ _SENTENCES: dict[str, str] = {
     Reason.NOT_RESUMABLE: "a retry cannot safely continue",
     Reason.STALE_RETRY: "a retry would undo a later apply",
     Reason.OVERLAPPED: "another apply changed the machine at the same time",
+    Reason.TARGET_BUSY: "another apply was using the machine",
     Reason.WARNING_AS_ERROR: "a warning counts as an error",
     Reason.TAG_FILTERED: "the tags leave it out",
     Reason.WHEN_FALSE: "its condition is false",

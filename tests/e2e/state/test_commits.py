@@ -256,7 +256,7 @@ def test_an_upload_keeps_the_note_of_a_colleague_who_applies_meanwhile(team, tmp
             laptop.apply("--tags", "page")
         finally:
             done.touch()
-        assert "overlapped" in upload.result()
+        assert "ben has applied site.yml meanwhile" in upload.result()
     assert not (office.machines / "films/new").exists()
     assert "ben has applied site.yml from commit" in office.apply(code=1)
 

@@ -84,7 +84,8 @@ def test_if_busy_waits_or_exits(tmp_path: Path) -> None:
             second.wait_for("diagnostic")
             assert preflight(tmp_path, *line, "--if-busy", "go").code == 1
             (tmp_path / "go").touch()
-            assert (first.finish(), second.finish()) == (0, 0)
+            assert (first.finish(), second.finish()) == (1, 0)
+            first.wait_for("target_finished", reason="overlapped")
             diagnostic = next(event for event in second.events if event["type"] == "diagnostic")
             assert diagnostic["summary"].endswith("; waiting for it to finish")
 

@@ -1,4 +1,4 @@
-"""Each machine lists the applies that changed it, and two that overlap never both succeed."""
+"""Each machine lists the applies that changed it."""
 
 import json
 import shlex
@@ -74,40 +74,6 @@ def test_each_apply_is_listed_once_also_without_its_record_or_its_end(clones):
     journal.write_text("".join(journal.read_text().splitlines(keepends=True)[:-1]))
     shutil.rmtree(ben.folder / ".preflight")
     assert "end unknown" in ben.run("changes", "--refresh")
-
-
-def interrupting(ana, ben, *flags, **keys):
-    """Commit a playbook whose task on ``a`` once lets Ben apply it, in the middle of Ana's run."""
-    command = shlex.join([sys.executable, "-c", MAIN, "apply", "site.yml", "-t", "a", *flags])
-    once = f"mkdir {ana.machines}/once || exit 0; cd {ben.folder}; LOGNAME=ben {command}"
-    page = {"dest": f"{ana.machines}/{{{{ target.name }}}}", "content": "{{ word | default(1) }}"}
-    tasks = {"file": page}, {**sh(once), "when": "target.name == 'a'", **keys}
-    ana.playbook(*tasks, targets=["all"])
-    ana.git("commit", "-am", "Overlap")
-    ben.git("pull")
-
-
-def test_an_apply_fails_if_another_has_changed_the_machine_meanwhile(clones):
-    ana, ben = clones
-    interrupting(ana, ben, "-e", "word=theirs")
-    output = " ".join(ana.apply("-t", "a", "-e", "word=ours", code=1).split())
-    assert "ben's apply of site.yml from commit" in output
-    assert "merge theirs first): preflight apply site.yml -t a -e word=ours" in output
-    ana.run("retry")  # which must not skip the task that Ben has undone
-    assert (ana.machines / "a").read_text() == "ours"
-
-
-def test_a_repeat_fails_nothing(clones):
-    interrupting(*clones)
-    clones[0].apply("-t", "a")
-
-
-@pytest.mark.tier("full")
-def test_an_overlap_does_not_keep_an_emergency_notice_from_the_others(clones):
-    ana, ben = clones
-    interrupting(ana, ben, "-e", "word=theirs")
-    ana.apply("-e", "word=leave", "--waves", "rest", "--soak", "0", "--concurrency", "1", code=1)
-    assert ana.pages() == ["theirs", "leave"]
 
 
 @pytest.mark.tier("full")

@@ -43,8 +43,14 @@ class ReportedPass(TaskPass):
 
     async def _run_tasks(self) -> None:
         async def run(index: int, spec: TaskSpec) -> None:
+            if self._must_start_again:
+                return
             # A background task could invalidate prefetched results at any time.
             status = await self._run_task(index, spec, may_prefetch=background.is_idle)
+            if lock := self.context.lock:  # the task may have rebooted the machine
+                with suppress(Stopped):
+                    async with self.context.control.scope(self._name):
+                        await lock.keep()
             # A failed target keeps its turn until it ends, so that --fail-fast stops the next one.
             if spec.throttle and not (status == "failed" and background.is_idle):
                 self._barriers.end_turn(self._name, spec.key)
@@ -56,9 +62,15 @@ class ReportedPass(TaskPass):
                     await background.run(spec, partial(run, index, spec))
 
         await self._sshd.end_guard(self.context)
+        if self._must_start_again:
+            return
         if self.outcomes.status == "ok":  # otherwise a task that would cure a line may not have run
             is_pending = self.context.dry_run and bool(self._unapplied or self.outcomes.changed)
             await self._sshd.report_settings(self.context, has_pending_changes=is_pending)
+
+    @property
+    def _must_start_again(self) -> bool:
+        return self.context.lock is not None and self.context.lock.is_outdated
 
     def _review(self, context: TargetContext, inputs: TaskInputs) -> TaskReview:
         if context.dry_run:

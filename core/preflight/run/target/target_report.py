@@ -64,8 +64,10 @@ class TargetReport:
         self.halts: list[HaltNotice] = []
         self.has_unreviewed_change = False
         """Whether the target was refused, or failed, only because it differs from the review."""
+        self.overlap = ""
+        """Why the target fails, if another apply has not waited for its lock."""
         self.is_overlapped = False
-        """Whether the target failed because another apply of the playbook changed it meanwhile."""
+        """Whether the target failed because another apply changed it meanwhile."""
         self.ending = ""
         """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
         self.has_edits = False
@@ -150,7 +152,7 @@ class TargetReport:
         self.objection = None
         for warning in self._reasons_not_to_change(target, overtaking_run):
             if not self._context.run.warning_gate.policy.is_error(warning.name):
-                self._warn_once(warning)
+                self.warn_once(warning)
             elif warning.is_advisory:
                 self._objection_to_apply = warning
             else:
@@ -190,8 +192,8 @@ class TargetReport:
     def completed(self) -> str:
         """Report the end of the tasks. A target with health checks is ok only if they passed."""
         self._end_doubt()
-        if overlap := self.change_tracker.overlap:
-            return self.finished("failed", reason=Reason.OVERLAPPED, message=overlap)
+        if self.overlap:
+            return self.finished("failed", reason=Reason.OVERLAPPED, message=self.overlap)
         status, health = self.outcomes.status, self.health.get("after")
         is_unhealthy_or_unknown = health is not None and health.verdict in ("unhealthy", "unknown")
         if self.outcomes.fails_only_for_review and not is_unhealthy_or_unknown:
@@ -261,11 +263,11 @@ class TargetReport:
         """Emit the target's connection notices: warnings once for it, the others once per run."""
         for notice in (*target.notices, *target.account.notices):
             if isinstance(notice, NamedWarning):
-                self._warn_once(notice)
+                self.warn_once(notice)
             else:
                 self._tell_once(notice)
 
-    def _warn_once(self, warning: NamedWarning) -> None:
+    def warn_once(self, warning: NamedWarning) -> None:
         if warning not in self._shown_warnings:  # a rollout logs in twice
             self._shown_warnings.add(warning)
             self.warn(warning)

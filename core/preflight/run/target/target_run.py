@@ -16,6 +16,9 @@ A *first check* is a silent dry run of all tasks. It is used in three cases:
 - While a halt is open, an apply without waves begins with the first check, and refuses the target
   if it needs a change.
 
+If another apply holds the machine's lock, at the login or at the first change, the target waits for
+it and begins the visit again: see ``machine_lock.py``.
+
 In a polling cycle of ``watch`` (``plan.in_pass``), the health checks come right after the login, so
 that no task can delay them.
 """
@@ -34,11 +37,11 @@ from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import Counts, HealthChecked, HealthPhase
 from preflight.interfaces.logins import observe_logins
-from preflight.interfaces.target import Target
+from preflight.interfaces.target import NO_SHELL, Target
 from preflight.notes.keeper import NoteKeeper
 from preflight.plan.ansible_facts import usable_facts, wanted_facts
 from preflight.plan.planner import TargetPlan
-from preflight.run.context import RunContext, TargetContext, Waiting
+from preflight.run.context import RunContext, StartAgain, TargetContext, Waiting
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.requirements import RequirementChecker
 from preflight.run.review.health_review import health_difference, health_digest
@@ -52,6 +55,7 @@ from preflight.run.target.custom_facts import collect_facts
 from preflight.run.target.first_check import FirstCheck
 from preflight.run.target.halt_guard import HaltGuard
 from preflight.run.target.health import evaluate_health
+from preflight.run.target.outcomes import Outcomes
 from preflight.run.target.render_ahead import FailingPass, RenderingError, render_ahead
 from preflight.run.target.reported_pass import ReportedPass
 from preflight.run.target.resumption import finished_changes, obstacles_to_retry
@@ -64,6 +68,7 @@ from preflight.warnings import Warn
 if TYPE_CHECKING:
     from preflight.run.rollout.gate import Gate, Stage
     from preflight.run.rollout.turn import Turn
+    from preflight.run.target.machine_lock import MachineLock
 
 Ending = Callable[[], str]
 """Reports the target's end and returns its status, once the connection is closed."""
@@ -80,6 +85,8 @@ class TargetRun:
         self.health = self.report.health
         self._note = NoteKeeper(context.notes)
         self._turn: Turn | None = None  # in a rollout
+        self._lock: MachineLock | None = None  # of the latest login
+        self._has_begun_turn = False
 
     @property
     def counts(self) -> Counts:
@@ -110,44 +117,83 @@ class TargetRun:
 
     async def _visit(self, slot: Slot, barriers: BarrierGroup, *, is_first: bool) -> Ending | None:
         """Connect, take the steps and disconnect. Return ``None`` if a rollout holds it back."""
+        while True:
+            async with AsyncExitStack() as connection:
+                try:
+                    return await self._visit_once(connection, slot, barriers, is_first=is_first)
+                except StartAgain:
+                    if ending := await self._wait_for_lock(slot):
+                        return ending
+            is_first = is_first and not self._has_begun_turn
+
+    async def _wait_for_lock(self, slot: Slot) -> Ending | None:
+        """Return ``None`` if the target can start again."""
+        assert self._lock is not None
+        report = self.report
+        report.outcomes = Outcomes(self._plan, dry_run=False)
+        self._note.start_again()
+        try:
+            async with self._context.control.scope(self.name), slot.released():
+                await self._lock.wait()
+        except Stopped as stop:
+            return partial(report.cancelled_early, stop.request)
+        except PreflightError as exc:
+            if exc.reason in (Reason.TARGET_BUSY, Reason.OVERLAPPED):
+                return partial(report.finished, "failed", reason=exc.reason, message=exc.message)
+            return partial(report.unreachable, exc)
+        return None
+
+    async def _look_at_lock(self, target: Target) -> None:
+        run, settings = self._context, self._context.change_settings
+        if settings and not run.dry_run and target.info.runtime_kind != NO_SHELL:
+            from preflight.run.target.machine_lock import MachineLock  # a check does without it
+
+            warn = self.report.warn_once
+            self._lock = MachineLock(target, self._plan, settings, run.emit, warn, self._lock)
+            await self._lock.look()
+
+    async def _visit_once(
+        self, connection: AsyncExitStack, slot: Slot, barriers: BarrierGroup, *, is_first: bool
+    ) -> Ending | None:
+        """Raises :class:`StartAgain` with the ``connection`` still open."""
         run, report = self._context, self.report
-        async with AsyncExitStack() as connection:
-            try:
-                # A run of health checks may borrow an open connection: see ``Engine.borrow``.
-                lender, target = run.borrowed or (None, None)
-                is_open = lender == self._plan.host  # a playbook may set other credentials
-                if target is None or not is_open:
-                    target = self._note.attach(run.make_target(self._plan.host))
-                    connection.push_async_callback(target.__aexit__, None, None, None)
-                connection.callback(report.emit_notices, target)
-                async with run.control.scope(self.name):
-                    deadline = report.start + run.wait_for_targets_s
-                    if not is_open:
-                        # A login counts even if its session dies, or a later attempt fails sooner.
-                        with observe_logins(report.record_login):
-                            await connect_when_online(
-                                target, slot, deadline, run.emit, self._admit, run.waiting
-                            )
-                    # For a borrowed connection, or a transport without logins.
-                    report.record_login()
-                    scope = await self._build_scope(target)
-                    await self._open_notes(target, scope)
-                    await report.change_tracker.identify(
-                        target,
-                        partial(run.other_hosts.log_in, notices=target.notices),
-                        is_apply=not run.dry_run,
-                        is_allowed=not run.run.warning_gate.policy.is_error(Warn.OTHER_MACHINE),
-                    )
-            except Stopped as stop:
-                return partial(report.cancelled_early, stop.request)
-            except PreflightError as exc:
-                return partial(report.unreachable, exc)
-            report.ready(target, self._note.overtaking_run, self._note.soak_left_s)
-            async with self._target_context(target, scope) as context:
-                ending = await self._take_steps(context, slot, barriers, is_first=is_first)
-            if ending is None and is_first:
-                return await self._stay_for_turn(target, slot, barriers)
-            return ending
+        try:
+            # A run of health checks may borrow an open connection: see ``Engine.borrow``.
+            lender, target = run.borrowed or (None, None)
+            is_open = lender == self._plan.host  # a playbook may set other credentials
+            if target is None or not is_open:
+                target = self._note.attach(run.make_target(self._plan.host))
+                connection.push_async_callback(target.__aexit__, None, None, None)
+            connection.callback(report.emit_notices, target)
+            async with run.control.scope(self.name):
+                deadline = report.start + run.wait_for_targets_s
+                if not is_open:
+                    # A login counts even if its session dies, or a later attempt fails sooner.
+                    with observe_logins(report.record_login):
+                        await connect_when_online(
+                            target, slot, deadline, run.emit, self._admit, run.waiting
+                        )
+                # For a borrowed connection, or a transport without logins.
+                report.record_login()
+                scope = await self._build_scope(target)
+                await self._open_notes(target, scope)
+                await self._look_at_lock(target)
+                await report.change_tracker.identify(
+                    target,
+                    partial(run.other_hosts.log_in, notices=target.notices),
+                    is_apply=not run.dry_run,
+                    is_allowed=not run.run.warning_gate.policy.is_error(Warn.OTHER_MACHINE),
+                )
+        except Stopped as stop:
+            return partial(report.cancelled_early, stop.request)
+        except PreflightError as exc:
+            return partial(report.unreachable, exc)
+        report.ready(target, self._note.overtaking_run, self._note.soak_left_s)
+        async with self._target_context(target, scope) as context:
+            ending = await self._take_steps(context, slot, barriers, is_first=is_first)
+        if ending is None and is_first:
+            return await self._stay_for_turn(target, slot, barriers)
+        return ending
 
     async def _open_notes(self, target: Target, scope: Scope) -> None:
         account = target.account
@@ -219,6 +265,7 @@ class TargetRun:
         # This is the target's turn in a rollout. Each change needs the rollout's permission.
         if not await self._unless_cancelled(partial(turn.begin, context)):
             return None
+        self._has_begun_turn = True
         asking = replace(context, on_checked=turn.ask)
         tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
         ending = await self._run_tasks(tasks, context)
@@ -264,6 +311,8 @@ class TargetRun:
     async def _run_tasks(self, tasks: ReportedPass, context: TargetContext) -> Ending:
         report = self.report
         await self._run_pass(tasks)
+        if context.lock and context.lock.is_outdated:
+            raise StartAgain
         if self.counts.changed or self.counts.failed:
             report.warn_of_refusal()
             if report.objection:
@@ -281,6 +330,9 @@ class TargetRun:
                 partial(announce_change, target, self._plan.tasks, statuses)
             )
         await self._unless_cancelled(partial(report.close_journal, target))
+        if context.lock:
+            await self._unless_cancelled(context.lock.release)
+            report.overlap = context.lock.overlap
 
         is_bundle = context.verify_folder is not None
         if not (is_bundle and self.counts.failed):  # it may have stopped for a restart
@@ -327,11 +379,16 @@ class TargetRun:
     async def _settle_notes(self, context: TargetContext) -> None:
         tracker = self.report.change_tracker
         if tracker.overrules_note and not (context.dry_run or self.counts.failed):
-            await self._unless_cancelled(partial(tracker.overrule_note, context.target))
+            await self._unless_cancelled(partial(self._overrule_note, context))
         if self._context.state and self._note.may_write:
             left = await self._context.state.triggers(self.name)
             statuses = self.report.outcomes.statuses
             await self._unless_cancelled(partial(self._note.settle, left, statuses))
+
+    async def _overrule_note(self, context: TargetContext) -> None:
+        """Leave the note to another apply that has come meanwhile."""
+        if context.lock and await context.lock.try_to_hold():
+            await context.change_tracker.overrule_note(context.target)
 
     async def _check_first(
         self, first: FirstCheck, context: TargetContext, turn: Turn | None = None
@@ -364,6 +421,8 @@ class TargetRun:
         first.publish()
         self.report.outcomes = first.outcomes
         await self._settle_notes(context)
+        if context.lock:
+            await self._unless_cancelled(context.lock.release)
         await self._evaluate_health(context, "after")
         self._report_halts(context)
         return self.report.completed
@@ -468,6 +527,7 @@ class TargetRun:
                 target=target,
                 note=self._note,
                 change_tracker=self.report.change_tracker,
+                lock=self._lock,
                 modules=modules,
                 scope=scope,
                 requirements=RequirementChecker(

@@ -141,6 +141,12 @@ class TaskJournal:
     async def begin_apply(self, to_apply: Sequence[int]) -> None:
         """Save the triggers and guard paths, and emit the basis and claims. Raises if not saved."""
         context, report = self._context, self._report
+        if not self._inputs.module.stages:  # an unfinished upload changes nothing
+            try:
+                await self._hold_lock()
+            except PreflightError:
+                report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
+                raise
         if context.state is not None:
             problem = await context.state.before_change(
                 context.target.name,
@@ -152,12 +158,8 @@ class TaskJournal:
                 report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
                 message = f"not applied, because the state could not record it: {problem}"
                 raise PreflightError(Reason.STATE_NOT_SAVED, message)
-        if not self._inputs.module.stages:  # an unfinished upload changes nothing
-            try:
-                await self.note_on_target()
-            except NotStartedError:
-                report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
-                raise
+        if not self._inputs.module.stages:
+            await context.change_tracker.before_change(context.target, self._inputs.spec.key)
         await context.note.before_change(self._inputs.spec.key)
         claims = None
         if context.bases is not None and report.basis is not None:
@@ -170,9 +172,16 @@ class TaskJournal:
             await state.wait_for_record(self._context.target.name)
 
     async def note_on_target(self) -> None:
-        """Tell the target that this run changes it, unless it knows. Raises after an overlap."""
+        """Hold the machine's lock, and tell the target that this run changes it."""
         context = self._context
+        await self._hold_lock()
         await context.change_tracker.before_change(context.target, self._inputs.spec.key)
+
+    async def _hold_lock(self) -> None:
+        """A command takes the lock even if ``changed_when`` may later find no change."""
+        spec, lock = self._inputs.spec, self._context.lock
+        if lock and not (spec.read_only or spec.changed_when is False):
+            await lock.before_change()
 
     def item_applied(self, result: ItemResult) -> None:
         failure = result.failure

@@ -35,7 +35,7 @@ from preflight.interfaces.shares import using_shares
 from preflight.plan.completed_tasks import item_identity
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.run.context import TargetContext
+from preflight.run.context import StartAgain, TargetContext
 from preflight.run.inputs.bundled_sources import unpack_for_plugin, verify_folders
 from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -133,6 +133,10 @@ class TaskRun:
         except Stopped as stop:
             await self._setup.journal.compare_sources()  # the task may have finished first
             return self.stopped(stop)
+        except StartAgain:
+            self._skip_remaining_items(Reason.TARGET_BUSY)
+            self.report.changed_nothing = True
+            return self.skip(Reason.TARGET_BUSY)
         except ReviewError as refusal:
             return self._refused(refusal)
         except PreflightError as error:

@@ -47,6 +47,15 @@ def unregister(group: int) -> None:
     _send(f"remove {group}\n")
 
 
+def start_lock_holder() -> subprocess.Popen[bytes]:
+    """Start a process that outlives a killed engine just as long as its scripts may."""
+    argv = ["sh", "-c", f"unset TMOUT; read -r _; exec sleep {TERM_S:g}"]
+    quiet = subprocess.DEVNULL
+    return subprocess.Popen(
+        argv, stdin=subprocess.PIPE, stdout=quiet, stderr=quiet, start_new_session=True
+    )
+
+
 def _send(line: str) -> None:
     with contextlib.suppress(OSError):  # scripts still run without the watchdog
         pipes.write(_stdin(), line.encode())

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import os
+import subprocess
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import AsyncExitStack, closing
+from contextlib import AsyncExitStack, closing, suppress
 from functools import partial
 from types import TracebackType
 
@@ -16,6 +17,7 @@ from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
     Become,
+    ConnectionProcess,
     ExecResult,
     NextChecks,
     Notice,
@@ -29,6 +31,7 @@ from preflight.scripting.lines import LiveLines
 from preflight.system.accounts import is_root
 from preflight.system.threads import run_in_thread
 from preflight.targets.local.files import folder_to_sweep, read_file, write_file
+from preflight.targets.local.guard import start_lock_holder
 from preflight.targets.local.pipes import CHUNK_BYTES
 from preflight.targets.local.shell import LocalShell, run_script
 from preflight.targets.local.tcp import connect_tcp
@@ -69,6 +72,7 @@ class LocalTarget:
         self._pools: dict[Become | None, ShellPool[LocalShell]] | None = None  # while entered
         self._sudo = SudoAuthLock()
         self._sudo_source: PasswordSource | None = None
+        self._lock_holder: subprocess.Popen[bytes] | None = None
 
     async def connect_unix(self, path: str, protocol: asyncio.Protocol) -> None:
         """See :class:`UnixForwardingTarget`."""
@@ -115,10 +119,20 @@ class LocalTarget:
         self, kind: type[BaseException] | None, exc: BaseException | None, tb: TracebackType | None
     ) -> None:
         pools, self._pools = self._pools or {}, None
+        holder, self._lock_holder = self._lock_holder, None
         async with AsyncExitStack() as stack:
+            if holder is not None:
+                stack.enter_context(holder)  # which closes its input, and waits for its end
+                stack.callback(holder.kill)
             for pool in pools.values():
                 for shell in pool.shells:
                     stack.push_async_callback(shell.close)
+
+    async def connection_process(self) -> ConnectionProcess | None:
+        """See :class:`HoldsLocks`. The engine itself would also outlast this target's cancel."""
+        with suppress(OSError):
+            self._lock_holder = self._lock_holder or start_lock_holder()
+        return self._lock_holder and ConnectionProcess(self._lock_holder.pid, "")
 
     async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
         """See :class:`MayDiscardChanges`."""

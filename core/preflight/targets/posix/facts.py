@@ -79,6 +79,9 @@ pf_probe() {
   for pf_file in "$pf_notes/${pf_note_prefix-}"*.json; do
     [ -f "$pf_file" ] && read -r pf_value <"$pf_file" && pf_add change_note "$pf_value"
   done
+  for pf_file in "$pf_notes/lock-${pf_note_prefix#change-}"*.json; do
+    [ -f "$pf_file" ] && read -r pf_value <"$pf_file" && pf_add lock "$pf_value"
+  done
   pf_file=$pf_notes/${pf_note_file-} pf_value=
   [ ! -f "$pf_file" ] || { read -r pf_value <"$pf_file"; pf_add note "$pf_value"; }
   pf_file=$pf_notes/identity.json
@@ -209,6 +212,7 @@ def parse_probe(text: str) -> Probe:
             mac=values.get("mac", ""),
             has_launcher="launcher" in values,
             change_notes=tuple(value for key, value in pairs if key == "change_note"),
+            locks=tuple(value for key, value in pairs if key == "lock"),
             note=values.get("note", ""),
             machine_id=values.get("machine_id", ""),
             identity_note=values.get("identity_note", ""),

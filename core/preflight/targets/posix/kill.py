@@ -307,12 +307,14 @@ while pf_stat "$pf_ancestor"; do
 done
 
 # Serves the controller's requests. pf_ops lists registered operations as " op:leader:start".
-# Two verbs come from the end of this script: T is a tick, and Z the end of the controller's input.
+# Three verbs come from the end of this script: C is the start, T is a tick, and Z the end of the
+# controller's input.
 pf_serve() {
   { IFS=' ' read -r pf_self pf_rest; } </proc/self/stat && pf_protected="$pf_protected$pf_self "
   pf_ops= pf_missed=0 pf_quit=
   while IFS=' ' read -r pf_verb pf_arg1 pf_arg2 pf_arg3; do
     case $pf_verb in
+      C) pf_reply C "$pf_self" ;;
       H) pf_missed=0 ;;
       T)
         pf_missed=$((pf_missed + 1))
@@ -395,7 +397,6 @@ pf_kill_all() {
   wait
 }
 
-exec 3>&1
 # Plain sh has no read timeout, so one subshell forwards the controller's lines and another ticks.
 # USR1 stops the ticker, because a login file may have made TERM impossible to trap.
 {
@@ -410,7 +411,7 @@ exec 3>&1
     done
   ) </dev/null 2>/dev/null &
   pf_ticker=$!
-  pf_reply C >&3
+  echo C
   while IFS= read -r pf_line; do printf '%s\n' "$pf_line" || break; done
   kill -s USR1 "$pf_ticker"
   wait "$pf_ticker"
@@ -432,8 +433,9 @@ def control_program(token: str, *, heartbeat_s: float = HEARTBEAT_S) -> str:
     - ``H`` is a heartbeat, and ``Q`` quits. End of file without ``Q``, or ``MISSED_BEATS`` missed
       heartbeats, kills every running operation.
 
-    Replies are markers on stdout: ``C`` when ready, ``N`` if there is no ``/proc``, and
-    ``D op signal survivor...`` for each killed operation.
+    Replies are markers on stdout: ``C pid`` when ready, ``N`` if there is no ``/proc``, and
+    ``D op signal survivor...`` for each killed operation. The process ``pid`` ends once the
+    controller is gone and its operations have been killed, even if the connection seems open.
     """
     settings = f"pf_token={token} pf_interval={heartbeat_s:g} pf_limit={MISSED_BEATS}"
     return f"{KILL_FUNCTIONS}{settings}{_CONTROL_LOOP}"

@@ -14,7 +14,9 @@ from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
     Become,
+    ConnectionProcess,
     ExecResult,
+    HoldsLocks,
     Machine,
     NextChecks,
     Notice,
@@ -53,7 +55,7 @@ _DETECT_S = 5.0
 _DETECT = 'powershell -NoProfile -NonInteractive -Command "[Environment]::OSVersion.Platform"'
 
 
-class MachineSession(Machine, StagingTarget, Protocol):
+class MachineSession(Machine, StagingTarget, HoldsLocks, Protocol):
     """A POSIX or Windows machine behind connections that the caller owns."""
 
     async def close(self) -> None:
@@ -89,7 +91,7 @@ async def open_session(
                 raise
     from preflight.targets.ssh.windows import WindowsSession  # slow import
 
-    session = WindowsSession(host.name, connections)
+    session = WindowsSession(host.name, connections, heartbeat_s)
     session.note_file = note_file
     await session.__aenter__()
     return session
@@ -146,6 +148,10 @@ class PosixSession:
         """Let all shells exit, leaving daemons running."""
         closed = [shell.close() for pool in self._pools.values() for shell in pool.shells]
         await wait_at_most(_QUIT_S, *filter(None, closed))
+
+    async def connection_process(self) -> ConnectionProcess | None:
+        """See :class:`HoldsLocks`."""
+        return await self._shells(None).first.connection_process()
 
     def outdate_sudo_shells(self) -> None:
         """See :class:`KeepsSudoShells`."""

@@ -31,6 +31,7 @@ from preflight.interfaces.target import (
     UNCONFIRMED,
     UNWANTED_S,
     Become,
+    ConnectionProcess,
     ExecResult,
     KillReport,
     NextChecks,
@@ -46,6 +47,7 @@ from preflight.system.cancellation import (
 from preflight.system.processes import KILL_S, TERM_S
 from preflight.targets.posix.background import SHARE_OUTPUT
 from preflight.targets.posix.kill import (
+    MISSED_BEATS,
     KillResult,
     control_program,
     kill_with_grace,
@@ -245,6 +247,18 @@ class RemoteShell:
             with suppress(TargetUnreachable):  # this may only discover a disconnect
                 return await self.open(script)
             return await self.open(script)
+
+    async def connection_process(self) -> ConnectionProcess | None:
+        """Return the process of the control shell, which is replaced if it has ended."""
+        if self._control is not None and not (self._connections.is_open and self._control.is_alive):
+            async with self._lock:
+                await self._ensure_open()
+                if self._control is not None and not self._control.is_alive:
+                    await self._drop_control()
+                    await self._open_control()
+                    if self._control is not None and await self._control.wait_ready():
+                        self._control.send(f"W {self.pid}")
+        return self._control.process if self._control is not None else None
 
     async def run(
         self,
@@ -620,6 +634,9 @@ class ControlShell:
 
     def __init__(self, heartbeat_s: float, ready_s: float) -> None:
         self.state = _ControlState.STARTING
+        self.process: ConnectionProcess | None = None
+        self._beat_at = time.time()  # the monotonic clock stops while a laptop sleeps
+        self._has_missed_beats = False
         self._ready_s = ready_s
         self._heartbeat_s = heartbeat_s
         self._token = new_token()
@@ -648,6 +665,14 @@ class ControlShell:
     def usable(self) -> bool:
         """Whether the shell can serve requests."""
         return self.state is not _ControlState.NO_PROC and not self._channel.closed.is_set()
+
+    @property
+    def is_alive(self) -> bool:
+        """Whether it is usable, and has not given up on a controller that was suspended."""
+        return self.usable and not (self._has_missed_beats or self._is_beat_overdue())
+
+    def _is_beat_overdue(self) -> bool:
+        return time.time() - self._beat_at > (MISSED_BEATS - 1) * self._heartbeat_s
 
     async def wait_ready(self) -> bool:
         """Return whether the shell became ready. Until then, a disconnect kills nothing."""
@@ -734,6 +759,8 @@ class ControlShell:
 
     def _send_heartbeat(self) -> None:
         if self.usable:
+            self._has_missed_beats |= self._is_beat_overdue()
+            self._beat_at = time.time()
             self.send("H")
             self._heartbeat = asyncio.get_running_loop().call_later(
                 self._heartbeat_s, self._send_heartbeat
@@ -741,7 +768,9 @@ class ControlShell:
 
     def _on_marker(self, fields: list[str]) -> None:
         match fields:
-            case ["C"]:
+            case ["C", *pid]:
+                if "".join(pid).isdigit():
+                    self.process = ConnectionProcess(int(pid[0]), self._token)
                 self.state = _ControlState.READY
                 if self._queued:
                     self.send("\n".join(self._queued))

@@ -18,6 +18,7 @@ from preflight.interfaces.target import (
     Answer,
     Become,
     ChainingTarget,
+    ConnectionProcess,
     FolderTarget,
     Machine,
     MayDiscardChanges,
@@ -166,6 +167,10 @@ class SshTarget:
     exec = _delegate(Machine.exec)
     put_file = _delegate(Machine.put_file)
     get_file = _delegate(Machine.get_file)
+
+    async def connection_process(self) -> ConnectionProcess | None:
+        """See :class:`HoldsLocks`."""
+        return await self.session().connection_process()
 
     async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
         """See :class:`MayDiscardChanges`."""

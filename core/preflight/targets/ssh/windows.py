@@ -13,11 +13,12 @@ from preflight.targets.windows.target import WindowsTarget
 class WindowsSession(WindowsTarget):
     """A Windows machine behind connections that the caller owns."""
 
-    def __init__(self, name: str, connections: ConnectionPool) -> None:
+    def __init__(self, name: str, connections: ConnectionPool, heartbeat_s: float) -> None:
         async def open_link(command: str, listener: LinkListener) -> Link:
             return await connections.with_free_channel(partial(_AgentLink.open, command, listener))
 
         super().__init__(name, open_link)
+        self._heartbeat_s = heartbeat_s
 
     async def close(self) -> None:
         await self.__aexit__(None, None, None)

@@ -31,13 +31,15 @@ from preflight.interfaces.target import (
     UNCONFIRMED,
     UNWANTED_S,
     Call,
+    ConnectionProcess,
     KillReport,
     NextChecks,
     OnKill,
     Script,
 )
 from preflight.scripting.antivirus import mentions_block
-from preflight.system.cancellation import run_shielded
+from preflight.system.cancellation import run_shielded, wait_at_most
+from preflight.targets.posix.kill import MISSED_BEATS
 from preflight.targets.windows import scripts
 from preflight.targets.windows.clixml import decode_stderr
 from preflight.targets.windows.frames import Frame, RequestEncoder, encode
@@ -129,6 +131,7 @@ class Session:
         self._current_call: Operation | None = None  # receives output that bypasses the frames
         self._follower: Operation | None = None  # checks that may still be running
         self._stderr = b""
+        self._heartbeat: asyncio.Task[None] | None = None
 
     async def open(self, open_link: OpenLink) -> None:
         """Start PowerShell, send it the agent, and wait for the handshake.
@@ -158,6 +161,18 @@ class Session:
             raise
         finally:
             self._operations.pop(0, None)
+
+    def lock_holder(self, heartbeat_s: float) -> ConnectionProcess:
+        """Return the agent's process. With a heartbeat, it gives up its locks after a silence."""
+        if heartbeat_s and self._heartbeat is None:
+            self._heartbeat = asyncio.create_task(self._send_heartbeats(heartbeat_s))
+        return ConnectionProcess(cast("int", self.hello["pid"]), self._token)
+
+    async def _send_heartbeats(self, interval_s: float) -> None:
+        request = encode({"seconds": MISSED_BEATS * interval_s})
+        while self.lost is None:
+            await self._write(self._encoder.line(0, "beat", request))
+            await wait_at_most(interval_s, self._closed)
 
     async def close(self) -> None:
         """End the session, even when cancelled. Give up on a target that does not respond."""

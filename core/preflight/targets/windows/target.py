@@ -20,6 +20,7 @@ from preflight.interfaces.target import (
     Answer,
     Become,
     Call,
+    ConnectionProcess,
     ExecResult,
     NextChecks,
     Notice,
@@ -56,6 +57,8 @@ class WindowsTarget:
     ``open_link`` is the transport, and ``notices`` are its warnings for the operator.
     """
 
+    _heartbeat_s = 0.0  # only over SSH, where a stalled connection does not end the agent
+
     def __init__(self, name: str, open_link: OpenLink, notices: Iterable[Notice] = ()) -> None:
         self.name = name
         self.note_file = ""
@@ -85,6 +88,7 @@ class WindowsTarget:
             mac=str(hello.get("mac", "")),
             has_launcher=hello.get("has_launcher") is True,
             change_notes=tuple(str(hello.get("change_notes", "")).splitlines()),
+            locks=tuple(str(hello.get("locks", "")).splitlines()),
             note=str(hello.get("note", "")).strip(),
             machine_id=str(hello.get("machine_id", "")),
             identity_note=str(hello.get("identity_note", "")).strip(),
@@ -95,6 +99,11 @@ class WindowsTarget:
             self._notices += warnings
             self._may_discard_changes = bool(warnings)
         return self
+
+    async def connection_process(self) -> ConnectionProcess | None:
+        """See :class:`HoldsLocks`. It is the agent."""
+        async with self._naming_blocks():
+            return (await self._session(None)).lock_holder(self._heartbeat_s)
 
     async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
         """See :class:`MayDiscardChanges`."""

@@ -34,9 +34,11 @@ class ActionTotals:
     def __init__(self, *, folds_steps: bool = False) -> None:
         self.folds_steps = folds_steps
         self._actions: dict[str, dict[str, ActionTotal]] = {}  # by target, then by a task's key
+        self._plans: dict[str, TargetStarted] = {}
 
     def plan(self, event: TargetStarted) -> None:
         """Note which action each of a target's tasks belongs to."""
+        self._plans[event.target] = event
         actions = {action.key: action for action in event.actions}
         totals: dict[str, ActionTotal] = {}
         by_task = self._actions[event.target] = {}
@@ -47,6 +49,11 @@ class ActionTotals:
                 total.last = position
                 total.remaining += 1
                 by_task[task.key] = total
+
+    def start_again(self, target: str) -> None:
+        """Forget the results of a target that is going to repeat its tasks."""
+        if plan := self._plans.get(target):
+            self.plan(plan)
 
     def is_folded(self, event: Event) -> bool:
         """Return whether an event belongs to a running step whose details are left out."""
@@ -65,6 +72,7 @@ class ActionTotals:
 
     def incomplete(self, target: str) -> list[ActionTotal]:
         """Return and forget the actions of a finished target that have tasks without a result."""
+        self._plans.pop(target, None)
         totals = {id(total): total for total in self._actions.pop(target, {}).values()}
         return list(totals.values())
 

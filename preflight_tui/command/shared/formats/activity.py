@@ -12,6 +12,7 @@ from preflight.events import (
     HealthStarted,
     RolloutChanged,
     RunStarted,
+    TargetBusy,
     TargetFinished,
     TargetReady,
     TargetStarted,
@@ -23,6 +24,7 @@ from preflight.events import (
     TransferProgress,
     WaveChanged,
 )
+from preflight_tui.views.text.locks import describe_lock
 from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import first_few
 
@@ -73,6 +75,9 @@ class Activity:
             case TargetWaiting():
                 self._begin(event, _OFFLINE)
                 self._note(event, event.reason)
+            case TargetBusy():
+                self._begin(event, "waiting for another apply")
+                self._note(event, describe_lock(event))
             case HealthStarted():
                 self._begin(event, "health checks")
             case TaskFinished() | TargetReady() | HealthChecked():

@@ -44,6 +44,7 @@ from preflight.events import (
     RolloutPlanned,
     RunFinished,
     RunStarted,
+    TargetBusy,
     TargetCounts,
     TargetFinished,
     TargetJudged,
@@ -86,6 +87,7 @@ from preflight_tui.views.results.warnings import RunWarning, Warnings, folded
 from preflight_tui.views.rollout.waves import is_not_set_up, list_names
 from preflight_tui.views.text.clock import format_duration, time_of_day
 from preflight_tui.views.text.command_line import Invocation
+from preflight_tui.views.text.locks import describe_lock
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.reasons import explain
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines, plain_output
@@ -256,6 +258,8 @@ class TextView:
             case TargetWaiting():
                 limit = format_duration(event.remaining_ms / 1000)
                 self._write_event(event, f"offline, waiting up to {limit}: ", event.reason)
+            case TargetBusy():
+                self._target_busy(event)
             case TargetUnreachableEvent():
                 reason = one_line(event.reason)
                 self._unreachable.add(event.target)
@@ -286,6 +290,15 @@ class TextView:
                 self._run_finished(event)
             case _:
                 self._plugin_or_cancel(event)
+
+    def _target_busy(self, event: TargetBusy) -> None:
+        self._actions.start_again(event.target)
+        outlook = "waiting"
+        if event.remaining_ms == 0:
+            outlook = "starting again"
+        elif event.remaining_ms is not None:
+            outlook = f"waiting up to {format_duration(event.remaining_ms / 1000)}"
+        self._write_event(event, f"{describe_lock(event, self._zone)}: {outlook}")
 
     def _rollout(self, event: WaveChanged | TargetJudged | RolloutChanged) -> None:
         match event:

@@ -23,6 +23,7 @@ from preflight.events import (
     RolloutChanged,
     RunFinished,
     RunStarted,
+    TargetBusy,
     TargetFinished,
     TargetStarted,
     TargetUnreachableEvent,
@@ -108,6 +109,8 @@ class _Report:
                 self._root.set("name", _xml_text(event.playbook))
             case TargetStarted():
                 self._suite(event.target).set("timestamp", event.ts)
+            case TargetBusy():  # its tasks run again
+                del self._suite(event.target)[:]
             case TargetUnreachableEvent():
                 self._fail(event, self._case(event, "connect"), "error", "unreachable")
             case PlanRefused():

@@ -8,11 +8,9 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from preflight.errors import NotStartedError
 from preflight.interfaces.target import Account
 from preflight.notes.changes import ChangeNote, ChangeSettings, ChangeTracker, last_change
 from preflight.project.checkout import Checkout, read_checkout
-from preflight.targets.local.target import LocalTarget
 
 pytestmark = pytest.mark.tier("ci")
 
@@ -423,27 +421,3 @@ def test_a_repeat_has_the_same_commit_and_neither_edits_nor_extra_variables(fiel
     assert not ours.is_repeat_of(msgspec.structs.replace(old, commit=ours.commit))
     outside_git = msgspec.structs.replace(ours, commit="")
     assert not outside_git.is_repeat_of(outside_git)
-
-
-async def test_a_run_that_logged_in_during_another_apply_finds_that_it_has_gone_on(
-    tmp_path, monkeypatch
-):
-    """The other apply may since have changed what this run has already checked."""
-    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-
-    def tracker(run, target):
-        note = ChangeNote(project="p", playbook="site.yml", run=run, user="", at=datetime.now(UTC))
-        tasks = {"certain_tasks": frozenset({"page"}), "uncertain_tasks": frozenset()}
-        made = ChangeTracker(ChangeSettings(note=note, checkout=Checkout(), **tasks))
-        made.compare(target.account)
-        return made
-
-    async with LocalTarget("here") as early:
-        first = tracker("first", early)
-        await first.before_change(early, "page")
-        async with LocalTarget("here") as late:
-            second = tracker("second", late)
-            await first.close(early, ())
-            assert not first.overlap
-            with pytest.raises(NotStartedError, match="run first"):
-                await second.before_change(late, "page")

@@ -43,6 +43,7 @@ function Start-Call([string]$Op, [object]$Request) {
     $state.SetVariable('PreflightMayBeStopped', [bool]$Request.after)
     $state.SetVariable('PreflightScripts', $Scripts)
     $state.SetVariable('PreflightLogons', $Logons)
+    $state.SetVariable('PreflightLocks', $Locks)
     $state.SetVariable('ErrorActionPreference', 'Stop')
     $state.SetVariable('ProgressPreference', 'SilentlyContinue')
     $shell = [PowerShell]::Create()

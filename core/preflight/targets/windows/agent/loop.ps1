@@ -6,6 +6,9 @@ function Wait-Activity([Threading.Tasks.Task]$Reading) {
         return
     }
     $timeoutMs = -1
+    if ($Silence.Seconds) {
+        $timeoutMs = 1000
+    }
     if ($Parts.Count) {
         Close-IdleParts
         $timeoutMs = 1000
@@ -68,6 +71,14 @@ function Start-Follower {
     }
 }
 
+# The SSH server may keep a stalled connection open for hours, and the agent with it.
+function Remove-Locks {
+    $Silence.Seconds = 0
+    foreach ($path in $Locks.ToArray()) {
+        try { [IO.File]::Delete($path) } catch { $Error.Clear() }
+    }
+}
+
 Remove-AbandonedFiles
 $Reading = $PreflightIn.ReadLineAsync()
 while ($true) {
@@ -77,7 +88,11 @@ while ($true) {
             Stop-Agent
         }
         Read-Request $Reading.Result
+        $Silence.Watch.Restart()
         $Reading = $PreflightIn.ReadLineAsync()
+    }
+    if ($Silence.Seconds -and $Silence.Watch.Elapsed.TotalSeconds -gt $Silence.Seconds) {
+        Remove-Locks
     }
     if ($Agent.Follower) {
         $Agent.HeldLines = New-Object 'Collections.Generic.List[string]'

@@ -34,6 +34,9 @@ $Uploads = @{}
 $Parts = @{}
 $Downloads = @{}
 $Retries = @{}
+# The entries that lock.ps1 has written. They are removed if the engine falls silent for too long.
+$Locks = [Collections.ArrayList]::Synchronized((New-Object Collections.ArrayList))
+$Silence = @{ Watch = [Diagnostics.Stopwatch]::StartNew(); Seconds = 0 }
 # Start-Pipe shares these with become.ps1, by pipe name.
 $Logons = [hashtable]::Synchronized(@{})
 

@@ -74,6 +74,7 @@ function Send-Hello([object]$Request) {
         has_write_filter = [IO.File]::Exists("$env:SystemRoot/System32/uwfmgr.exe") -or [IO.File]::Exists("$env:SystemRoot/Sysnative/uwfmgr.exe")
         has_launcher = [IO.File]::Exists("$env:ProgramFiles/Preflight Apps/changed")
         change_notes = [string](Read-Notes $Request.notes)
+        locks = [string](Read-Notes ($Request.notes -replace '^change-', 'lock-'))
         note = [string](Read-Notes $Request.note)
         identity_note = [string](Read-Notes 'identity')
         shared = [string](Read-SharedNotes $Request (Test-Elevated))
@@ -170,6 +171,7 @@ function Invoke-Request([string]$Op, [string]$Verb, [byte[]]$Payload) {
     }
     switch ($Verb) {
         'hello' { Send-Hello $request }
+        'beat' { $Silence.Seconds = $request.seconds }
         'again' { Send-BufferedFrames $request.from }
         'compile' { Add-ConsoleType $request }
         'script' { $Scripts[$request.name] = $request.text }
