@@ -88,6 +88,21 @@ on() {
     HOME=/root nsenter --target "$(<"/run/machines/$1/pid")" "${namespaces[@]}" "${@:2}"
 }
 
+# colleague MACHINE NAME [sudo]: add an account that accepts the operator's key, with or without sudo.
+colleague() {
+    on "$1" useradd --create-home --shell /bin/bash --password '*' "$2"
+    on "$1" sh -c "cp -r ~deploy/.ssh ~$2/ && chown -R $2: ~$2/.ssh"
+    [[ -z ${3-} ]] || on "$1" sh -c "echo '$2 ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/$2"
+}
+
+# become_colleague NAME: go on in the clone ~/NAME, as a person who logs in with the account NAME.
+become_colleague() {
+    cd ~/"$1"
+    export USER=$1
+    git config user.email "$1@example.org"
+    printf 'Host *\n  User %s\n' "$1" >~/.ssh/config
+}
+
 # commit MESSAGE: commit everything in the current folder, in a new repository if there is none.
 commit() {
     [[ -e .git ]] || git init --quiet

@@ -102,7 +102,7 @@ class LaterApplies:
         self._hosts = {plan.host.name: plan.host for plan in plans}
         self._context = context
         concurrency = prepared.settings.concurrency or len(plans)
-        self._machines = OpenLogins(self._hosts, context, concurrency)
+        self._machines = OpenLogins(plans, context, concurrency)
         self._playbook_files = _files_of(prepared.playbook)
         self._started_at = ""
         self._logins: dict[str, TargetReady] = {}

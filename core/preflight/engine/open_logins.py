@@ -7,16 +7,16 @@ question, the logins would grow with the square of the fleet. These logins take 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
-from preflight.errors import PreflightError
+from preflight.errors import PreflightError, TargetError
 from preflight.events import Diagnostic
 from preflight.interfaces.logins import without_logins
 from preflight.interfaces.target import Target
 from preflight.notes.changes import ChangeNote, decode_change_note, file_prefix
 from preflight.notes.storage import are_as_at_login
-from preflight.project.inventory.hosts import Host
+from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
 from preflight.system.open_files import connections_that_fit
 
@@ -24,10 +24,10 @@ _LOGIN_TIMEOUT_S = 60.0
 
 
 class OpenLogins:
-    """``hosts`` are the run's own. Any other host gets a login without prompts."""
+    """``plans`` are the run's own. Any other host gets a login without prompts."""
 
-    def __init__(self, hosts: Mapping[str, Host], context: RunContext, concurrency: int) -> None:
-        self._hosts = hosts
+    def __init__(self, plans: Sequence[TargetPlan], context: RunContext, concurrency: int) -> None:
+        self._plans = {plan.host.name: plan for plan in plans}
         self._context = context
         self._slots = asyncio.Semaphore(connections_that_fit(concurrency))
         self._open: dict[str, tuple[Target, AsyncExitStack]] = {}
@@ -57,13 +57,25 @@ class OpenLogins:
 
     async def _log_in(self, name: str) -> Target | None:
         async with AsyncExitStack() as stack:
-            login = self._own_host(name) if name in self._hosts else self._other_host(name)
+            login = self._own_host(name) if name in self._plans else self._other_host(name)
             target = await stack.enter_async_context(login)
+            if target is not None and target.account.has_colleagues:
+                await self._read_shared(target)
             # Most of the open files are left to the machines that come on.
             count = len(self._open) + 1
             if target is not None and connections_that_fit(count, files_each=4) == count:
                 self._open[name] = target, stack.pop_all()
             return target
+
+    async def _read_shared(self, target: Target) -> None:
+        from preflight.notes.shared import read_shared
+        from preflight.run.target.sharing import share_notes
+
+        if plan := self._plans.get(target.name):
+            await share_notes(target, plan, self._context)
+        elif any(task.become is not None for each in self._plans.values() for task in each.tasks):
+            with suppress(TargetError):
+                await read_shared(target)
 
     async def _close(self, name: str) -> None:
         _, stack = self._open.pop(name)
@@ -72,7 +84,7 @@ class OpenLogins:
 
     @asynccontextmanager
     async def _own_host(self, name: str) -> AsyncGenerator[Target | None]:
-        target = self._context.make_target(self._hosts[name])
+        target = self._context.make_target(self._plans[name].host)
         try:
             async with asyncio.timeout(_LOGIN_TIMEOUT_S):
                 await target.__aenter__()

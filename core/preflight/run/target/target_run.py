@@ -180,7 +180,7 @@ class TargetRun:
                 await self._look_at_lock(target)
                 await report.change_tracker.identify(
                     target,
-                    partial(run.other_hosts.log_in, notices=target.notices),
+                    partial(self._log_in_beside, target),
                     is_apply=not run.dry_run,
                     is_allowed=not run.run.warning_gate.policy.is_error(Warn.OTHER_MACHINE),
                 )
@@ -202,6 +202,17 @@ class TargetRun:
 
             await share_notes(target, self._plan, self._context, scope)
         self._note.open(target)
+
+    @asynccontextmanager
+    async def _log_in_beside(self, target: Target, name: str) -> AsyncGenerator[Target | None]:
+        """Log in to another host, and read its shared notes if this run reads those of its own."""
+        async with self._context.other_hosts.log_in(name, notices=target.notices) as other:
+            if other and target.account.sharing:
+                from preflight.notes.shared import read_shared
+
+                with suppress(PreflightError):
+                    await read_shared(other)
+            yield other
 
     async def _stay_for_turn(
         self, target: Target, slot: Slot, barriers: BarrierGroup
