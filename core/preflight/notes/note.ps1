@@ -17,10 +17,10 @@ function Add-JournalLine([string]$Folder, [psobject]$Journal) {
     $path = [IO.Path]::Combine($Folder, $Journal.name)
     foreach ($name in $Journal.former) { Add-MissingLines $path (Read-Note ([IO.Path]::Combine($Folder, $name))) }
     [IO.File]::AppendAllText($path, "`n$($Journal.text)`n")
-    if ([IO.FileInfo]::new($path).Length -le 256KB) { return }
+    if ([IO.FileInfo]::new($path).Length -le 256 * 1024) { return }
     $lines = (Read-Note $path).Split([char]10)
     $applies = Select-Newest @($lines -clike '*,"playbook":"*') $Journal.apply_bytes
-    $commands = Select-Newest @($lines -cnotlike '*,"playbook":"*') ([Math]::Max(16KB, 240KB - $applies.Length))
+    $commands = Select-Newest @($lines -cnotlike '*,"playbook":"*') ([Math]::Max(16 * 1024, 240 * 1024 - $applies.Length))
     Write-Note $path ($applies + $commands)
 }
 
