@@ -101,9 +101,10 @@ def compiler_errors(source, folder):
 def test_scripts_use_only_members_of_net_framework(analysed):
     results = {name: analysed[name] for name in shipped_scripts()}
     problems = [f"{name} {text}" for name, result in results.items() for text in result["problems"]]
-    # lib/access.ps1 uses this type only if the method that 5.1 has is missing.
-    (fallback,) = [text for text in problems if "no type IO.FileSystemAclExtensions" in text]
-    assert problems == [fallback]
+    # lib/access.ps1 and shared-folder.ps1 use this type only where the method of 5.1 is missing.
+    fallbacks = [text for text in problems if "no type IO.FileSystemAclExtensions" in text]
+    assert problems == fallbacks
+    assert len(fallbacks) == 2
     assert sum(result["members"] for result in results.values()) > 500
 
 
