@@ -325,10 +325,11 @@ class Vault:
             path = resolve_path(self.folder, self._config.identity)
             if not os.path.lexists(path) and not is_key(self._config.identity):
                 is_default = path == expand_user(DEFAULT_IDENTITY)
-                out = "" if is_default else f" --out {shlex.quote(str(path))}"
+                out = [] if is_default else ["--out", shlex.quote(str(path))]
+                first_key = " ".join([_FIRST_KEY_ADVICE, *out])
                 raise secret_error(
                     f"cannot read the identity {path}: there is no such file; if your key is "
-                    f"elsewhere, set {IDENTITY_VARIABLE} to its path; {_FIRST_KEY_ADVICE}{out}"
+                    f"elsewhere, set {IDENTITY_VARIABLE} to its path; {first_key}"
                 )
             keys, text = read_keys(path, self._ask)
         elif os.path.isfile(default := expand_user(DEFAULT_IDENTITY)):

@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from preflight.advice import Advice
 from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.events.masking.credentials import has_credential
 from preflight.events.masking.names import is_password_key, is_plaintext_password, is_sensitive_name
@@ -91,7 +92,8 @@ def passwords_for_plugins(marked: MarkedValues, *, is_bundle: bool) -> Iterator[
     written += [[task.params, task.for_each] for task in marked.playbook.tasks]
     pairs = () if is_bundle else texts_with_paths((), written)  # passwords_in_file reports these
     named = {text for keys, text in pairs if is_plaintext_password(keys[-1], text)}
-    fix = f"{_ENCRYPT}, use secret:NAME, or pass it in a variable with --secret-var"
+    on_command_line = Advice.TYPE_SECRET.format(name="NAME")
+    fix = f"{_ENCRYPT}, use secret:NAME, or put it into a variable and {on_command_line}"
     warnings: dict[tuple[str, str], NamedWarning] = {}
     for subject, task, key, text in marked.passwords():
         if not has_template(text) and is_plaintext_password("password", text) and text not in named:
@@ -134,7 +136,7 @@ def passwords_in_record(overrides: Iterable[str]) -> Iterator[NamedWarning]:
     """Report each ``-e`` that looks like a secret. The run stores it, as a retry needs it."""
     for name, _ in secret_overrides(overrides):
         problem = f"-e {name} may be printed, and is stored in plain text"
-        yield _override_warning(name, problem, "use --secret-var")
+        yield _override_warning(name, problem, Advice.TYPE_SECRET.format(name=name))
 
 
 def passwords_in_review(overrides: Iterable[str]) -> Iterator[NamedWarning]:
@@ -144,7 +146,9 @@ def passwords_in_review(overrides: Iterable[str]) -> Iterator[NamedWarning]:
         is_literal = bool(value) and not value.startswith((REFERENCE, "{{"))
         if is_literal and (has_credential(override) or _SHORT_PASSWORD_NAME.search(name)):
             problem = f"--save stores -e {name} in plain text, and it looks like a password"
-            yield _override_warning(name, problem, f"use --secret-var {name} instead")
+            yield _override_warning(
+                name, problem, f"{Advice.TYPE_SECRET.format(name=name)} instead"
+            )
 
 
 def _override_warning(name: str, problem: str, fix: str) -> NamedWarning:

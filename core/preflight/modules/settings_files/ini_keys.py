@@ -117,17 +117,19 @@ class _Document:
         settings = [each for section in (self._top, *self._sections) for each in section.settings]
         self.key_count = len(settings)
         first = next((each.separator for each in settings if each.separator), "=")
-        self._separator = ": " if ":" in first else " = " if first[0].isspace() else "="
+        equals_sign = " = " if first[0].isspace() else "="
+        self._separator = ": " if ":" in first else equals_sign
 
     def removals(self, keys: Sequence[Key], changes: list[KeyChange]) -> Iterator[Splice]:
         """Yield the splices that remove keys and sections. Comment lines stay."""
         for key in dict.fromkeys(keys):
             found = [(key, setting)] if (setting := self._setting(key)) else []
-            for section in self._sections_at(key) if len(key) == 1 else ():
-                yield Splice(section.start, section.end)
-                found += [((*key, each.name), each) for each in section.settings]
-                if not section.settings:
-                    changes.append(KeyChange(key, _EMPTY_SECTION, None))
+            if len(key) == 1:
+                for section in self._sections_at(key):
+                    yield Splice(section.start, section.end)
+                    found += [((*key, each.name), each) for each in section.settings]
+                    if not section.settings:
+                        changes.append(KeyChange(key, _EMPTY_SECTION, None))
             for each_key, each in found:
                 changes.append(KeyChange(each_key, self._shown(each), None))
                 yield Splice(each.start, each.end)
