@@ -67,6 +67,7 @@ class Reason(StrEnum):
     ACTION_FAILED = "action-failed"
     NOTHING_CHANGED = "nothing-changed"
     CANNOT_TELL = "cannot-tell"
+    NOT_APPLICABLE = "not-applicable"
     NOT_CREATED = "not-created"
     NOT_APPROVED = "not-approved"
     NOT_AS_REVIEWED = "not-as-reviewed"

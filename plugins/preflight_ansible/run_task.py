@@ -7,7 +7,7 @@ import json
 from preflight_ansible.bridge import Bridge
 from preflight_ansible.job import Job
 from preflight_ansible.report import Task
-from preflight_sdk import ApplyResult, Change, CheckResult, Context, Handle
+from preflight_sdk import ApplyResult, CheckResult, Context, Handle
 
 _MAX_NAMED_TASKS = 3
 _MAX_DATA_BYTES = 1_000_000
@@ -23,8 +23,7 @@ def predict(job: Job, ctx: Context, handle: Handle) -> CheckResult:
     if failure and not failure.follows_prediction:
         return CheckResult(False, error=bridge.describe(failure), data=_data(job, bridge))
     if not report.task.name:
-        # An unneeded change from absent to empty makes the host skip the task.
-        return CheckResult(False, _nothing_to_run(job), changes=[Change(job.target.name, None, "")])
+        return CheckResult(False, _nothing_to_run(job), skipped=True)
     notes = [report.summary()]
     if report.unpredictable:
         notes.append(f"only an apply can run {_names(report.unpredictable)}")
@@ -55,6 +54,7 @@ def perform(job: Job, ctx: Context, handle: Handle) -> ApplyResult:
         report.summary() if report.task.name else _nothing_to_run(job),
         error=error,
         changed=changed,
+        skipped=not (report.task.name or error),
         settles_later=True,  # a second check would start Ansible again
         data=_data(job, bridge),
         warnings=bridge.warnings,

@@ -357,7 +357,8 @@ class BatchRun:
                 return
             else:
                 result = self._run_item("apply", batch, index, open_handle)
-                result.pop("changed", None)  # the batch may have made the change
+                for name in ("changed", "skipped"):  # the batch may have made the change
+                    result.pop(name, None)
             if is_first and self._ctx.has_capability(DETAILS):
                 own = result.get("warnings")
                 result["warnings"] = [problem, *own] if isinstance(own, list) else [problem]

@@ -15,6 +15,7 @@ _NOT_SHOWN: tuple[object, ...] = (
     ("settles_later", False),
     ("cannot_predict", False),
     ("changed", None),
+    ("skipped", False),
     ("interrupted", False),
     ("token", ""),
 )
@@ -71,6 +72,7 @@ class CheckResult(_Value):
 
     ``cannot_predict`` says that only an apply can tell whether there is more to do than the listed
     ``changes``. It implies ``needs_change``, but only the listed changes count as drift.
+    ``skipped`` says that the task does not apply to this target.
     """
 
     __slots__ = (
@@ -81,6 +83,7 @@ class CheckResult(_Value):
         "message",
         "needs_change",
         "needs_restart",
+        "skipped",
         "warnings",
     )
 
@@ -95,7 +98,9 @@ class CheckResult(_Value):
         warnings: Iterable[str] = (),
         needs_restart: bool | None = None,
         cannot_predict: bool = False,
+        skipped: bool = False,
     ) -> None:
+        self.skipped = bool(skipped)
         if cannot_predict:
             needs_change = True
         elif needs_change is ...:
@@ -137,6 +142,7 @@ class ApplyResult(_Value):
         "message",
         "needs_restart",
         "settles_later",
+        "skipped",
         "warnings",
     )
 
@@ -150,7 +156,9 @@ class ApplyResult(_Value):
         needs_restart: bool | None = None,
         settles_later: bool = False,
         changed: bool | None = None,
+        skipped: bool = False,
     ) -> None:
+        self.skipped = bool(skipped)
         self.changed = None if changed is None else bool(changed)
         self.settles_later = bool(settles_later)
         self.message = message
@@ -441,6 +449,8 @@ def outcome_members(result: CheckResult | ApplyResult) -> dict[str, object]:
     """Return the members that the extension ``preflight-tui/outcomes`` adds to a result."""
     if getattr(result, "cannot_predict", False):
         return {"cannot_predict": True}
+    if getattr(result, "skipped", False):
+        return {"skipped": True}
     changed = getattr(result, "changed", None)
     return {"changed": changed} if isinstance(changed, bool) else {}
 

@@ -41,7 +41,8 @@ _TaskName = str | tuple[str, str]
 
 _MAX_ERROR_CHARS = 1000
 _MAX_BASES = 4  # per task, so that checks with -e do not displace the plain one at once
-_NOT_NEEDED = (Reason.WHEN_FALSE, Reason.NOTHING_CHANGED)
+_DISABLED = (Reason.WHEN_FALSE, Reason.NOT_APPLICABLE)
+_NOT_NEEDED = (*_DISABLED, Reason.NOTHING_CHANGED)
 NOT_REACHED = ("unreachable", "not_started")
 WITHHELD = (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED)
 """The reasons for which a reviewed apply leaves a change out."""
@@ -247,6 +248,9 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
             and previous.incomplete is Cause.DIED
             and previous.run_id == run.run_id
         )
+        # A plugin may use its apply to find out that there is nothing to do.
+        was_needless = event.status != "changed" and event.module in run.plugin_digests
+        was_applied = has_begun_change and not was_needless
         is_not_created = event.reason == Reason.NOT_CREATED
         # A loop that is ok or changed has a reason if an item was ignored or could not tell.
         is_complete = event.status in ("ok", "changed") and (is_not_created or not event.reason)
@@ -262,12 +266,9 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
         elif _would_change(run, event) or event.reason in WITHHELD:
             self._add(replace(entry, differs=True, cannot_predict=event.cannot_predict))
         elif is_complete:
-            # A plugin may use its apply to find out that there is nothing to do.
-            was_needless = event.status == "ok" and event.module in run.plugin_digests
-            was_applied = has_begun_change and not was_needless
             self._add(replace(entry, was_applied=was_applied, differs=is_not_created))
-        elif event.reason == Reason.WHEN_FALSE:
-            self._add(replace(entry, was_applied=has_begun_change, is_disabled=True))
+        elif event.reason in _DISABLED:
+            self._add(replace(entry, was_applied=was_applied, is_disabled=True))
         elif event.status != "cancelled":
             error = summarize_error(event)
             failed = replace(entry, differs=differed, incomplete=Cause.FAILED, error=error)
@@ -353,7 +354,7 @@ def _has_run(run: Run, event: TaskFinished, previous: Evidence | None) -> bool:
     if run.mode == "check" or event.reason == Reason.NOT_APPROVED:
         # Earlier releases stored only was_applied.
         return previous is not None and (previous.has_run or previous.was_applied)
-    is_past = event.status in ("ok", "changed", "ignored") or event.reason == Reason.WHEN_FALSE
+    is_past = event.status in ("ok", "changed", "ignored") or event.reason in _DISABLED
     return is_past and not event.sources_changed
 
 
@@ -365,7 +366,7 @@ def _with_rejected(entry: Evidence, event: TaskFinished, previous: Evidence | No
         for file in event.rejected
         if file.has_earlier_version is not None
     }
-    is_whole = event.status in ("ok", "changed") or event.reason == Reason.WHEN_FALSE
+    is_whole = event.status in ("ok", "changed") or event.reason in _DISABLED
     if previous is not None and not is_whole:
         reasons = previous.rejected | reasons
         has_earlier_version = previous.has_earlier_version | has_earlier_version

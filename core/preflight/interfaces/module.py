@@ -104,7 +104,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     ``needs_restart`` says whether the machine must restart, and is ``None`` if that is not known.
     ``cannot_tell`` skips the task, because the system has no means to answer. A probe that exists
     and fails raises instead. ``cannot_predict`` means that the task needs its apply, because only
-    that can tell whether there is more to do than ``changes``.
+    that can tell whether there is more to do than ``changes``. ``is_skipped`` means that the task
+    does not apply to this target, which is then as up to date as with a false condition.
 
     ``implied`` lists what the changes bring with them and what earlier tasks can alter, such as the
     dependencies of a package. It is shown, but a review does not bind it, so it has no removals.
@@ -144,6 +145,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     needs_restart: bool | None = None
     cannot_tell: bool = False
     cannot_predict: bool = False
+    is_skipped: bool = False
     sshd_lines: Sequence[SshdLine] = ()
     to_send_bytes: int = 0  # the most file content that the apply uploads; no review binds it
     to_update_bytes: int = 0  # the share of that which old versions may reduce by an unknown amount
@@ -164,6 +166,7 @@ class ApplyResult(msgspec.Struct, frozen=True, kw_only=True):
     message: str = ""
     message_facts: MessageFacts = NO_FACTS
     changed: bool = True
+    is_skipped: bool = False  # see CheckResult
     needs_restart: bool | None = None  # see CheckResult
     check: CheckResult | None = None  # replaces the task's diff, if the change found more to do
 
@@ -632,6 +635,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
     changed: bool = True  # see ApplyResult
     needs_restart: bool | None = None  # see CheckResult
     cannot_predict: bool = False  # see CheckResult
+    is_skipped: bool = False  # likewise
     provisional: bool = False  # an earlier item may invalidate this check
 
     @property
@@ -651,6 +655,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
             check=outcome,
             needs_restart=outcome.needs_restart,
             cannot_predict=outcome.cannot_predict,
+            is_skipped=outcome.is_skipped,
         )
 
     @classmethod
@@ -661,6 +666,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
             message_facts=applied.message_facts,
             check=applied.check,
             changed=applied.changed,
+            is_skipped=applied.is_skipped,
             needs_restart=applied.needs_restart,
         )
 

@@ -151,4 +151,5 @@ def _item_result(result: BatchResult, method: str, accept: Accept) -> ItemResult
         changed=is_check or outcome.changed is not False,
         needs_restart=outcome.needs_restart,
         cannot_predict=cannot_predict,
+        is_skipped=outcome.skipped is True,
     )

@@ -72,6 +72,7 @@ class PluginModule:
             changes=[*map(read_change, response.changes)],
             needs_restart=outcome.needs_restart,
             cannot_predict=outcome.cannot_predict is True,
+            is_skipped=outcome.skipped is True,
         )
         SecondCheck.of(ctx).note_check(ctx.item_index, check.changes)
         return await FileRules.of(ctx).applied_to(check, ctx)
@@ -401,7 +402,8 @@ def _note_and_report(
 
 def _counting_earlier_applies(result: ItemResult, applied: AppliedItems) -> ItemResult:
     if (failure := result.failure) is None:
-        return replace(result, changed=applied.record(result.index, result.changed) is True)
+        changed = applied.record(result.index, result.changed) is True
+        return replace(result, changed=changed, is_skipped=result.is_skipped and not changed)
     failure.has_changed = applied.record(result.index, failure.has_changed)
     return replace(result, changed=failure.has_changed is not False)
 

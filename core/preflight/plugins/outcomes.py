@@ -46,5 +46,6 @@ def result_of_apply(response: Response, outcome: Outcome, ctx: TaskContext) -> A
         message=response.message,
         needs_restart=outcome.needs_restart,
         changed=changed is not False,
+        is_skipped=outcome.skipped is True and changed is False,
         check=CheckResult(needs_change=False) if changed is False else None,  # drops the diff
     )

@@ -42,7 +42,7 @@ class LaterVersionError(PluginError):
 class Response(msgspec.Struct, frozen=True, kw_only=True):
     """What every result has. A non-empty ``error`` is the module's failure.
 
-    The untyped members belong to :data:`RESULTS`, and the last two to :data:`OUTCOMES`. Without
+    The untyped members belong to :data:`RESULTS`, and the last three to :data:`OUTCOMES`. Without
     their extension they are unknown, and may be anything.
     """
 
@@ -55,6 +55,7 @@ class Response(msgspec.Struct, frozen=True, kw_only=True):
     settles_later: object = None
     changed: object = None
     cannot_predict: object = None
+    skipped: object = None
 
 
 class CheckResponse(Response, frozen=True):

@@ -19,6 +19,7 @@ from preflight.plugins.protocol import Response, TaskProgressParams
 from preflight.warnings import Warn
 
 MAX_DATA_BYTES = 1024 * 1024
+OUTCOME_MEMBERS = ("changed", "cannot_predict", "skipped")
 _MAX_DEPTH = 32
 _MAX_WARNINGS = 20
 _MAX_WARNING_CHARS = 1000
@@ -40,12 +41,16 @@ class Outcome(msgspec.Struct, frozen=True):
     needs_restart: bool | None = None
     changed: bool | None = None
     cannot_predict: bool | None = None
+    skipped: bool | None = None
 
 
 def read_outcome(response: Response) -> Outcome:
     """Return the members that the outcomes extension adds to a result. Raises ``ValueError``."""
-    members = {"changed": response.changed, "cannot_predict": response.cannot_predict}
-    return msgspec.convert(members, Outcome)
+    members = {name: getattr(response, name) for name in OUTCOME_MEMBERS}
+    outcome = msgspec.convert(members, Outcome)
+    if outcome.skipped and outcome.changed is None and not response.error:
+        return replace(outcome, changed=False)
+    return outcome
 
 
 def read_details(response: Response, mask: Callable[[str], str] = str) -> Details:

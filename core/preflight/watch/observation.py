@@ -45,7 +45,7 @@ Sighting: TypeAlias = Literal["present", "absent", "hidden", "gone"]
 
 # A cause that gives no answer may still have the problem that it had before.
 _NO_ANSWER: tuple[Kind, ...] = ("offline", "unknown", "check_failed")
-_NOT_NEEDED = (Reason.WHEN_FALSE, Reason.NOTHING_CHANGED)
+_NOT_NEEDED = (Reason.WHEN_FALSE, Reason.NOT_APPLICABLE, Reason.NOTHING_CHANGED)
 _MAX_DETAIL_CHARS = 300
 _MAX_SUBJECT_CHARS = 60
 _MAX_SUBJECTS = 3

@@ -20,6 +20,7 @@ _SKIP_LABELS = {
     "action-failed": "action",
     "nothing-changed": "no change",
     "cannot-tell": "cannot tell",
+    "not-applicable": "not for it",
     "not-approved": "not approved",
 }
 _NAME_WIDTH, _MODULE_WIDTH = 28, 14  # cells

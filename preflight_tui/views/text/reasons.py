@@ -49,6 +49,7 @@ _SENTENCES: dict[str, str] = {
     Reason.ACTION_FAILED: "an earlier step of its action failed",
     Reason.NOTHING_CHANGED: "no change triggered this handler",
     Reason.CANNOT_TELL: "the system cannot tell whether it is needed",
+    Reason.NOT_APPLICABLE: "its plugin has nothing for this machine",
     Reason.NOT_CREATED: "its creates path is still missing",
     Reason.NOT_APPROVED: "it was not approved",
     Reason.NOT_AS_REVIEWED: "it differs from the review",

@@ -102,7 +102,7 @@ def test_a_playbook_runs_for_the_target_with_ansibles_inventory_and_settings(sit
 
 
 @full
-@pytest.mark.parametrize("command", ["check"])
+@pytest.mark.parametrize("command", ["check", "apply"])
 def test_a_playbook_without_a_play_for_the_target_is_skipped(site, command):
     site.ansible_inventory("[screens]\nlobby\n[servers]\ncms")
     site.write("old.yml", [{"hosts": "servers", "tasks": [write("server", "wrong")]}])

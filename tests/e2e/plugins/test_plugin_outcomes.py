@@ -222,6 +222,21 @@ def test_an_apply_without_a_change_drops_the_diff_of_its_check(site):
     assert (result["status"], result.get("changes")) == ("ok", None)
 
 
+@pytest.mark.tier("full", "loop")
+@forms
+def test_a_skipped_task_is_up_to_date_and_is_no_pending_handler(site, form):
+    check = "CheckResult(ctx.apply_follows, 'not here', skipped=not ctx.apply_follows)"
+    skipped = probe(check, "ApplyResult('not here', skipped=True)", **form)
+    site.write({**skipped, "name": "Task"}, {**skipped, "name": "Handler", "on_change": ["tool"]})
+    write(site.folder, *json.loads((site / "site.yml").read_text())["tasks"])
+    for command in ("apply", "check"):
+        results = site.run(command)
+        assert [results[name]["reason"] for name in ("Task", "Handler")] == ["not-applicable"] * 2
+        assert "not here" in site.outcome.out
+        assert site.exit_code("status", "--exit-code") == 0
+    assert site.run()["Handler"]["reason"] == "nothing-changed"
+
+
 def test_a_health_check_that_cannot_predict_is_no_finding(site):
     check = "CheckResult(not ctx.apply_follows, cannot_predict=not ctx.apply_follows)"
     write(site.folder, probe(name="Tool"), health=[probe(check, name="Works", timeout="1s")])

@@ -56,7 +56,8 @@ class Turn:
         """The ``on_checked`` of the first check."""
         if needed := [each for each in results if each.needs_change]:
             self._needs[inputs.spec.key] = identify(inputs, self._plan, needed)
-        if in_place := [each for each in results if not (each.needs_change or each.cannot_tell)]:
+        examined = (each for each in results if not (each.cannot_tell or each.is_skipped))
+        if in_place := [each for each in examined if not each.needs_change]:
             self._has[inputs.spec.key] = identify(inputs, self._plan, in_place)
         return False
 

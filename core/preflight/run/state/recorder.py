@@ -376,7 +376,10 @@ class StateRecorder:
         if event.status in ("ok", "skipped") or event.never_started:
             progress.changing_items.get(event.task, {}).pop(event.index, None)
         if (due := progress.due_items.get(event.task)) is not None:
-            if event.status in ("ok", "changed", "ignored"):
+            if (
+                event.status in ("ok", "changed", "ignored")
+                or event.reason == Reason.NOT_APPLICABLE
+            ):
                 due.finish(event.index)
             elif event.reason == Reason.WHEN_FALSE and event.index in due.current:
                 due.added[event.index] = due.current[event.index]
@@ -491,7 +494,7 @@ def _settle_due_items(event: TaskFinished, progress: TargetProgress) -> bool:
 
 def _obsolete_triggers(event: TaskFinished, progress: TargetProgress) -> set[tuple[str, str]]:
     """Return the triggers whose handler has just succeeded, or whose cause has changed nothing."""
-    has_succeeded = event.status in ("ok", "changed")
+    has_succeeded = event.status in ("ok", "changed") or event.reason == Reason.NOT_APPLICABLE
     is_unchanged = event.task not in progress.maybe_changed
     return {
         (handler, cause)

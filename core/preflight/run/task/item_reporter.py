@@ -66,6 +66,7 @@ class SingleReporter:
         self._ctx = ctx
         self._report = report
         self._status: Status = "ok"
+        self._reason = ""  # for a skip
         self._message, self._facts = "", NO_FACTS
         self._failure: PreflightError | None = None
 
@@ -83,7 +84,9 @@ class SingleReporter:
             self._message = self._report.predicted_change(result, result.message or "would change")
             self._report.unapplied |= touches_of(result.changes)
         elif result.cannot_tell:
-            self._status = "skipped"
+            self._status, self._reason = "skipped", Reason.CANNOT_TELL
+        elif result.is_skipped:
+            self._status, self._reason = "skipped", Reason.NOT_APPLICABLE
 
     def queued(self, result: ItemResult) -> None:
         self._record_check(result)
@@ -93,6 +96,8 @@ class SingleReporter:
         if result.failure is None:
             self._report.needs_restart = result.needs_restart
             self._status = "changed" if result.changed else "ok"
+            if result.is_skipped and not result.changed:
+                self._status, self._reason = "skipped", Reason.NOT_APPLICABLE
             if result.message:
                 self._message, self._facts = result.message, result.message_facts
             if result.check is not None:
@@ -103,9 +108,8 @@ class SingleReporter:
             raise self._failure
 
     def finish(self) -> Status:
-        reason = Reason.CANNOT_TELL if self._status == "skipped" else ""
         return self._report.finished(
-            self._status, reason=reason, message=self._message, facts=self._facts
+            self._status, reason=self._reason, message=self._message, facts=self._facts
         )
 
     def skip_remaining(self, reason: Reason) -> None:

@@ -57,6 +57,7 @@ class LoopReporter:
         self._first_refusal: tuple[int, ReviewError] | None = None
         self._waiting_for_changes: set[int] = set()  # ignored items that have not failed
         self._cannot_tell = False
+        self._reason_if_all_skipped = Reason.WHEN_FALSE
         self._has_failed = False
         self._last_progress = 0.0
         self._finished_count = 0
@@ -86,6 +87,8 @@ class LoopReporter:
             self._finish_item(index, "changed", message=message, facts=facts, changes=changes)
         elif result.cannot_tell:
             self._skip_undecided(result)
+        elif result.is_skipped:
+            self._skip_inapplicable(result)
         else:
             caveat = "unless an earlier item changes that" if result.provisional else ""
             message = ", ".join(filter(None, [message, caveat]))
@@ -112,6 +115,8 @@ class LoopReporter:
             self._fail(index, result.failure)
         elif result.cannot_tell:
             self._skip_undecided(result)
+        elif result.is_skipped and not result.changed:
+            self._skip_inapplicable(result)
         elif not result.changed or (second_check is not None and not second_check.needs_change):
             self._finish_item(index, "ok", message=message, facts=facts)
         else:
@@ -145,7 +150,7 @@ class LoopReporter:
             )
         if self._cannot_tell:
             return report.finished(status, reason=Reason.CANNOT_TELL, message=self._summary())
-        reason = Reason.WHEN_FALSE if status == "skipped" else ""
+        reason = self._reason_if_all_skipped if status == "skipped" else ""
         return report.finished(status, reason=reason, message=self._summary())
 
     def skip_remaining(self, reason: Reason) -> None:
@@ -184,6 +189,10 @@ class LoopReporter:
     def _skip_undecided(self, result: ItemResult) -> None:
         self._cannot_tell = True
         reason = Reason.CANNOT_TELL
+        self._finish_item(result.index, "skipped", reason=reason, message=result.message)
+
+    def _skip_inapplicable(self, result: ItemResult) -> None:
+        self._reason_if_all_skipped = reason = Reason.NOT_APPLICABLE
         self._finish_item(result.index, "skipped", reason=reason, message=result.message)
 
     def _record_upload(self, result: ItemResult) -> None:

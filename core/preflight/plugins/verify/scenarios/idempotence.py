@@ -5,14 +5,17 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 
+import msgspec
+
 from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.extensions import DEVICE, OUTCOMES
 from preflight.plugins.protocol import DeviceInfo, Response
-from preflight.plugins.results import read_outcome
+from preflight.plugins.results import OUTCOME_MEMBERS, Outcome, read_outcome
 from preflight.plugins.verify.conversation import (
     CallOutcome,
     ConformanceError,
     Conversation,
+    Frame,
     Violation,
 )
 from preflight.plugins.verify.kit import (
@@ -108,20 +111,21 @@ def outcomes(kit: Kit) -> None:
         if changed := _difference(before, kit.state()):
             raise ConformanceError(f"check with apply_follows changed {changed}")
         applied = _succeed(conversation, kit, "apply").result
-        for method, result in (("check", checked), ("apply", applied)):
-            try:
-                read_outcome(
-                    Response(
-                        changed=result.get("changed"), cannot_predict=result.get("cannot_predict")
-                    )
-                )
-            except ValueError as exc:
-                raise ConformanceError(f"the result of {method}: {exc}") from exc
+        _outcome_of("check", checked)
+        outcome = _outcome_of("apply", applied)
         changed = _difference(before, kit.state())
         if changed and not checked["needs_change"]:
             raise ConformanceError(f"check with apply_follows missed the change of {changed}")
-        if changed and applied.get("changed") is False:
-            raise ConformanceError(f"apply answered changed: false, but changed {changed}")
+        if changed and outcome.changed is False:
+            raise ConformanceError(f"apply reported no change, but changed {changed}")
+
+
+def _outcome_of(method: str, result: Frame) -> Outcome:
+    members = {name: result.get(name) for name in OUTCOME_MEMBERS}
+    try:
+        return read_outcome(msgspec.convert(members, Response))
+    except ValueError as exc:
+        raise ConformanceError(f"the result of {method}: {exc}") from exc
 
 
 def killed_anywhere(kit: Kit) -> None:
