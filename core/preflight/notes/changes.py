@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime
 from functools import partial
@@ -43,6 +43,9 @@ if TYPE_CHECKING:
 
 IfLocked = Literal["default", "wait", "leave", "pass", "join"]
 """What an apply does if another holds a machine's lock. Only ``pass`` makes that other one fail."""
+
+SendLine = Callable[[JournalLine], Awaitable[None]]
+"""Adds a line to the journal, in a round trip that it makes anyway."""
 
 _SHORT_HASH = 7
 _GO_BACK = f"or {Advice.GO_BACK.format(warning=Warn.NEWER_COMMIT)}"
@@ -205,7 +208,9 @@ class ChangeTracker:
         if settings and any(statuses.get(task) == "changed" for task in settings.uncertain_tasks):
             await self._open(target)
 
-    async def close(self, target: Target, tasks: tuple[JournalTask, ...]) -> None:
+    async def close(
+        self, target: Target, tasks: tuple[JournalTask, ...], send: SendLine | None = None
+    ) -> None:
         """Make the closing write, unless the connection is lost, as after a reboot."""
         async with self._writing:
             if not (self._is_open or tasks):
@@ -215,7 +220,7 @@ class ChangeTracker:
                 if self._settings and self._is_open and self.written is None:
                     await self._write(target, line)
                 elif line:
-                    await exchange(target, "", b"", journal=line)
+                    await (send(line) if send else exchange(target, "", b"", journal=line))
             self._is_open = False
 
     @property

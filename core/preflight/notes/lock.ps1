@@ -1,6 +1,7 @@
 # Look at a machine's lock, take it, or release it: see lock.py.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
+# (shared-folder.ps1)
 
 # Return the second in which a process started, or nothing if it has ended.
 function Get-ProcessStart([string]$Id) {
@@ -13,17 +14,6 @@ function Get-ProcessStart([string]$Id) {
 
 function Get-Entry([string]$Folder, [string]$Pattern) {
     if ([IO.Directory]::Exists($Folder)) { [IO.Directory]::GetFiles($Folder, "$($Params.name).$Pattern.*.*.json") }
-}
-
-# Other agents may be reading, writing or removing the file, so it is shared in every way.
-function Open-LockFile([string]$Path, [IO.FileMode]$Mode, [IO.FileAccess]$Access) {
-    [IO.FileStream]::new($Path, $Mode, $Access, [IO.FileShare]'ReadWrite, Delete')
-}
-
-function Read-LockLine([string]$Path) {
-    try { $reader = [IO.StreamReader]::new((Open-LockFile $Path 'Open' 'Read')) }
-    catch { return '' }
-    try { [string]$reader.ReadLine() } finally { $reader.Dispose() }
 }
 
 function Write-LockLine([string]$Path, [string]$Line) {
@@ -78,6 +68,10 @@ function Invoke-Step([string]$Folder) {
     }
 }
 
+if ($Params.note) { & ([ScriptBlock]::Create($PreflightScripts['note'])) $Params.note }
 $lines = @()
-if ($env:LOCALAPPDATA) { $lines += Invoke-Step ([IO.Path]::Combine($env:LOCALAPPDATA, 'preflight-tui', 'notes')) }
+foreach ($find in @('Get-HomeNotes') + @(if ($Params.shared) { 'Open-SharedFolder' })) {
+    try { $lines += @(Invoke-Step (& $find)) }
+    catch { Write-Verbose "the engine warns if no folder has taken the lock: $_" }
+}
 Send-PreflightResult @{ text = $lines -join "`n" }

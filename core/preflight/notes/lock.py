@@ -21,12 +21,18 @@ import json
 from collections.abc import Collection, Iterable
 from contextlib import suppress
 from datetime import datetime
-from typing import Annotated, Literal, NamedTuple, cast
+from typing import Annotated, Literal, NamedTuple
 
 import msgspec
 
-from preflight.interfaces.target import Script, ScriptTarget, Target
-from preflight.notes.storage import _FOLDER, is_plausible, name_digest
+from preflight.interfaces.target import Target
+from preflight.notes.storage import (
+    JournalLine,
+    call_after_journal,
+    is_plausible,
+    name_digest,
+    run_in_folders,
+)
 from preflight.scripting.posix import compact
 
 Verb = Literal["look", "take", "pass", "join", "release"]
@@ -42,7 +48,7 @@ _TIMEOUT_S = 60.0
 # still empty belongs to an apply that has yet to look for others, and will then find ours.
 # lock.ps1 does the same on Windows.
 _SCRIPT = compact(r"""
-holder=$HOLDER; unset HOLDER
+holder=$HOLDER
 identify() {
   start=
   if [ -d /proc/self ]; then
@@ -72,9 +78,14 @@ for file in "$f".*.json; do
 done 2>/dev/null
 [ ! -f "$f.json" ] || read -r mark stamp <"$f.json"
 case $mark in *[!0123456789abcdefghijklmnopqrstuvwxyz-]*) mark= ;; esac
-[ -z "$mark" ] || printf 'stamp %s %s\n' "$mark" "$stamp"
+# Without colleagues, a login may not have read the shared stamp, and its home has the same news.
 is_free=
-case " $known  " in *" $mark "*) is_free=yes ;; esac
+if [ -n "$pf_seen" ] && [ "$pf_uid" != 0 ] && set -- "$pf_top"/account-* && [ $# = 1 ]; then
+  is_free=yes
+else
+  [ -z "$mark" ] || printf 'stamp %s %s\n' "$mark" "$stamp"
+  case " $known  " in *" $mark "*) is_free=yes ;; esac
+fi
 [ "$verb$is_held" != takeyes ] || is_free=
 case $verb in
   look) ;;
@@ -159,22 +170,18 @@ def step(host: str, holder: Holder, verb: Verb, known: Collection[str] = (), pid
     return Step(name, verb, holder.token, str(pid), " ".join(sorted(known)), text)
 
 
-async def perform(target: Target, project: str, lock_step: Step) -> LockState:
-    """Run a step in one round trip. Raises ``PreflightError`` or ``TimeoutError``."""
+async def perform(
+    target: Target, project: str, lock_step: Step, journal: JournalLine | None = None
+) -> LockState:
+    """Add a line to the journal, and run a step. Raises ``PreflightError`` or ``TimeoutError``."""
     params = lock_step._asdict()
     async with asyncio.timeout(_TIMEOUT_S):
         if target.info.runtime_kind == "windows-powershell":
-            from importlib.resources import files  # slow to import
-
-            text = (files("preflight.notes") / "lock.ps1").read_text(encoding="ascii")
-            reply = await cast("ScriptTarget", target).call(Script(name="lock", text=text), params)
-            output = str(reply.get("text", ""))
+            output = await call_after_journal(target, "lock", params, journal)
         else:
             env = {"HOLDER": params.pop("holder")}
             settings = " ".join(f"{key}='{value}'" for key, value in params.items())
-            output = (
-                await target.exec(f"{settings}\n{_FOLDER}{_SCRIPT}", env=env, short=True)
-            ).text
+            output = await run_in_folders(target, f"{settings}\n{_SCRIPT}", env, journal)
     return LockState.parse(output.splitlines(), project)
 
 

@@ -48,6 +48,10 @@ pf_shared={SHARED_TOP}/notes
 """
 """Sets ``$pf_shared`` in a script that runs as root. It fails if the folder cannot be created."""
 
+_ENTER_SHARED = (
+    OPEN_SHARED + '[ -d "$pf_seen" ] || mkdir -p -m 700 "$pf_seen" || exit\nd=$pf_shared\n'
+)
+
 # Sets $pf_newer to the copy of the file $1 that counts, and $pf_older to one that must be merged
 # with it. It succeeds if the home's copy has news. Some systems have no cmp.
 _VERSIONS = compact("""\
@@ -85,6 +89,9 @@ for pf_file in "$pf_notes"/*json; do
     [ -f "$pf_shared/$pf_file" ] || case $pf_file in "$pf_note_prefix"*) pf_send "$pf_file" ;; esac
 done
 pf_send identity.json; pf_send "$pf_note_file"
+for pf_file in "$pf_shared/lock-${pf_note_prefix#change-}"*.json; do
+    [ ! -f "$pf_file" ] || { read -r pf_value <"$pf_file"; pf_add lock "$pf_value"; }
+done
 """)
 """Reports the notes that a login brings to the probe's ``pf_add``. It runs as root."""
 
@@ -530,8 +537,7 @@ async def _exchange_on_posix(target: Target, request: _Exchange) -> str | None:
     # The shared copy decides whether another run has written the file. Root must not write to
     # another account's home, where a link could lead anywhere, so the login does that meanwhile.
     at_home = _FOLDER + request.script(compares=False)
-    make_folders = '[ -d "$pf_seen" ] || mkdir -p -m 700 "$pf_seen" || exit\nd=$pf_shared\n'
-    shared = names + OPEN_SHARED + make_folders + request.script(compares=True, is_shared=True)
+    shared = names + _ENTER_SHARED + request.script(compares=True, is_shared=True)
     if account.uid == 0:
         found = await run(f"({at_home}) 2>/dev/null\n{shared}", account.sharing)
     else:
@@ -544,6 +550,50 @@ async def _exchange_on_posix(target: Target, request: _Exchange) -> str | None:
         request = _Exchange(request.name, found, "", {}, None)
         await run(_FOLDER + request.script(compares=False))
     return found
+
+
+async def run_in_folders(
+    target: Target, script: str, env: Mapping[str, str], journal: JournalLine | None
+) -> str:
+    """Run a POSIX script with ``$d`` as each folder that the run uses, after a journal's line.
+
+    Returns all output, in one round trip. Raises ``PreflightError``. In the shared folder,
+    ``$pf_seen`` is set too.
+    """
+    account, request = target.account, _Exchange("", "", "", {}, journal)
+
+    async def run(text: str, become: Become | None = None) -> str:
+        variables = {**request.env, **env}
+        return (
+            await target.exec(_TAKE_TEXTS + text, env=variables, become=become, short=True)
+        ).text
+
+    at_home = f"(pf_seen=\n{_FOLDER}{request.script(compares=False)}{script})\n"
+    if not reads_shared(account):
+        return await run(at_home)
+    shared = _accounts_names(account) + _VERSIONS + _ENTER_SHARED
+    shared += request.script(compares=False, is_shared=True) + script
+    if account.uid == 0:
+        return await run(at_home + shared)
+    own, others = await asyncio.gather(
+        run(at_home), run(shared, account.sharing), return_exceptions=True
+    )
+    if isinstance(own, BaseException):
+        raise own
+    if isinstance(others, TargetError) and others.reason is not Reason.UNKNOWN_OUTCOME:
+        stop_sharing(account, others)  # a task may have changed the rules of sudo
+        return own
+    if isinstance(others, BaseException):
+        raise others
+    return own + others
+
+
+async def call_after_journal(
+    target: Target, name: str, params: Mapping[str, object], journal: JournalLine | None
+) -> str:
+    """Like :func:`run_in_folders` on Windows. The script passes ``$Params.note`` to note.ps1."""
+    note = journal and {"journal": journal._asdict(), "shared": target.account.sharing is not None}
+    return str((await _call(target, name, {**params, "note": note}, uses="note")).get("text", ""))
 
 
 async def read_from(target: Target, names: Sequence[str], offset: int) -> bytes:
@@ -594,11 +644,18 @@ def _powershell(name: str) -> str:
     return (files("preflight.notes") / f"{name}.ps1").read_text(encoding="ascii")
 
 
-async def _call(target: Target, name: str, params: Mapping[str, object]) -> dict[str, object]:
-    """Run one of the scripts in this package. They all get the functions for the shared folder."""
+def _script(name: str, *uses: Script) -> Script:
     text = _powershell(name).replace("# (shared-folder.ps1)\n", powershell_functions())
+    return Script(name=name, text=text, uses=uses)
+
+
+async def _call(
+    target: Target, name: str, params: Mapping[str, object], uses: str = ""
+) -> dict[str, object]:
+    """Run one of the scripts in this package. They all get the functions for the shared folder."""
+    script = _script(name, _script(uses)) if uses else _script(name)
     params = {**params, "shared": target.account.sharing is not None}
-    return await cast("ScriptTarget", target).call(Script(name=name, text=text), params)
+    return await cast("ScriptTarget", target).call(script, params)
 
 
 async def _call_script(target: Target, name: str, params: Mapping[str, object]) -> str:

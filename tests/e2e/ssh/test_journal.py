@@ -1,4 +1,4 @@
-"""The journal over SSH: its bounds, its lost connections, and its cost compared with 0.17.0."""
+"""The journal over SSH: its bounds, its lost connections, and its cost compared with 0.18.0."""
 
 import json
 
@@ -44,8 +44,8 @@ async def test_a_closing_write_never_reconnects(servers):
 
 
 @pytest.mark.tier("full")
-def test_only_a_change_costs_more_than_in_0_17_and_one_round_trip(folder, tmp_path_factory):
-    old = Release("0.17.0", tmp_path_factory.mktemp("release"))
+def test_only_a_change_costs_more_than_in_0_18_and_one_round_trip(folder, tmp_path_factory):
+    old = Release("0.18.0", tmp_path_factory.mktemp("release"))
     new = Release.__new__(Release)
     new.path = ""  # the installed code
     fields = "address", "port", "username", "private_key", "known_hosts_file", "ssh_config"

@@ -41,7 +41,9 @@ def release(tmp_path_factory):
 
 
 @pytest.mark.tier("full", "merge", "halt", "halt-of_0_18", "bundle", "cost")
-@pytest.mark.parametrize("name", ["upgrade", "merge", "halt", "halt-of_0_18", "bundle", "cost"])
+@pytest.mark.parametrize(
+    "name", ["upgrade", "lock", "merge", "halt", "halt-of_0_18", "bundle", "cost"]
+)
 def test_accounts_share_their_tracking_files(name, release, tmp_path_factory):
     old, root = release
     job = tmp_path_factory.mktemp("job")

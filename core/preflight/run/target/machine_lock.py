@@ -33,6 +33,7 @@ from preflight.interfaces.logins import without_logins
 from preflight.interfaces.target import ConnectionProcess, HoldsLocks, Target
 from preflight.notes.changes import ChangeSettings
 from preflight.notes.lock import ENDED, Holder, LockState, Verb, perform, step
+from preflight.notes.storage import JournalLine, prepare_to_write
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import StartAgain
 from preflight.warnings import NamedWarning, Warn
@@ -95,6 +96,10 @@ class MachineLock:
         """Whether the machine must wait, and start again."""
         return self._state is _State.OUTDATED
 
+    @property
+    def is_held(self) -> bool:
+        return self._state is _State.HOLDING
+
     async def look(self) -> None:
         """Raise :class:`StartAgain` if the lock is taken. Only an entry costs a round trip."""
         if self._found.holders:
@@ -133,12 +138,15 @@ class MachineLock:
             with suppress(PreflightError), without_logins():
                 await self.before_change()
 
-    async def release(self) -> None:
-        """Let other applies have the machine, and find out whether one has not waited."""
-        if self._state is _State.HOLDING:
+    async def release(self, journal: JournalLine | None = None) -> None:
+        """Let other applies have the machine, and find out whether one has not waited.
+
+        The closing line of the ``journal`` shares the round trip.
+        """
+        if self.is_held:
             self._state = _State.RELEASED
             with suppress(PreflightError), without_logins():  # else it ends with the connection
-                self._found = await self._perform("release")
+                self._found = await self._perform_once("release", journal)
                 self._fail_if_passed()
 
     async def wait(self) -> None:
@@ -218,13 +226,16 @@ class MachineLock:
             return await self._perform_once(verb)
         return await self._perform_once(verb)
 
-    async def _perform_once(self, verb: Verb) -> LockState:
-        process = await self._connection_process() if verb in ("take", "pass", "join") else None
+    async def _perform_once(self, verb: Verb, journal: JournalLine | None = None) -> LockState:
+        takes = verb in ("take", "pass", "join")
+        process = await self._connection_process() if takes else None
         lock_step = step(
             self._target.name, self._own, verb, self._known, process.pid if process else 0
         )
         try:
-            found = await perform(self._target, self._own.project, lock_step)
+            if takes:
+                await prepare_to_write(self._target)
+            found = await perform(self._target, self._own.project, lock_step, journal)
         except TimeoutError as exc:
             raise TargetUnreachable("the machine did not answer about its lock") from exc
         except PreflightError as exc:

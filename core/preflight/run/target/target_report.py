@@ -32,7 +32,7 @@ from preflight.events import (
 from preflight.events.types import UNREACHABLE
 from preflight.events.warning_gate import WarningError, warning_event, was_left_alone
 from preflight.interfaces.target import Target
-from preflight.notes.changes import ChangeTracker, last_change
+from preflight.notes.changes import ChangeTracker, SendLine, last_change
 from preflight.notes.storage import JournalEntry
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
@@ -88,13 +88,13 @@ class TargetReport:
 
         return opening_entry(entry, self._plan.tasks, self._context.mask)
 
-    async def close_journal(self, target: Target) -> None:
+    async def close_journal(self, target: Target, send: SendLine | None) -> None:
         """Tell the target which tasks have changed it, if any."""
         if entry := self._context.journal_entry:
             from preflight.run.target.journal_texts import changed_tasks
 
             tasks = changed_tasks(entry, self._plan.tasks, self.outcomes, self._context.mask)
-            await self.change_tracker.close(target, tasks)
+            await self.change_tracker.close(target, tasks, send)
 
     def record_login(self) -> None:
         self._was_connected = True

@@ -340,7 +340,8 @@ class TargetRun:
             await self._unless_cancelled(
                 partial(announce_change, target, self._plan.tasks, statuses)
             )
-        await self._unless_cancelled(partial(report.close_journal, target))
+        release = context.lock.release if context.lock and context.lock.is_held else None
+        await self._unless_cancelled(partial(report.close_journal, target, release))
         if context.lock:
             await self._unless_cancelled(context.lock.release)
             report.overlap = context.lock.overlap
