@@ -27,7 +27,6 @@ _SETTINGS = {
     "ANSIBLE_STRATEGY": "linear",
     "ANSIBLE_FORCE_HANDLERS": "1",
     "ANSIBLE_ENABLE_TASK_DEBUGGER": "0",
-    "ANSIBLE_INTERNAL_POLL_INTERVAL": "0.01",
     # Output. Logs and fact caches would store private values on the controller.
     "ANSIBLE_CALLBACK_PLUGINS": str(IN_ANSIBLE / "callback"),
     "ANSIBLE_STDOUT_CALLBACK": "preflight",

@@ -14,6 +14,7 @@ pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("debian13")]
 
 PREFLIGHT = Path(sys.executable).with_name("preflight")
 SMALL_RUNS = {
+    "ansible_plugin": "--steps 4 --machines 2 --fleet 2",
     "answers": "--targets 4 --kilobytes 20 --rounds 1",
     "changes": "--days 8 --machines 3 --targets 2 --rounds 1",
     "delta": "--scale 0.02",

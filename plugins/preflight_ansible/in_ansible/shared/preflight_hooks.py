@@ -21,6 +21,7 @@ from ansible.parsing.vault import VaultLib
 from ansible.playbook import Playbook
 from ansible.playbook.role.include import RoleInclude
 from ansible.plugins.action import ActionBase
+from ansible.plugins.loader import connection_loader
 from preflight_link import ask
 
 _MAX_MASKED_BYTES = 1 << 20
@@ -39,7 +40,18 @@ def install() -> None:
     _wrap_actions()
     _wrap_vault()
     _share_built_modules()
-    gc.freeze()  # or each forked worker would scan, and thereby copy, all of Ansible's objects
+    _save_cpu_time()
+
+
+def _save_cpu_time() -> None:
+    """Cut the costs that plain Ansible has once, and we have for every target."""
+    constants.DEFAULT_INTERNAL_POLL_INTERVAL = 0.01  # no environment variable sets it
+    gc.freeze()
+    gc.set_threshold(50_000)
+    # Ansible would import all connection plugins in advance, with the libraries for WinRM.
+    connection_loader.all = lambda **_: [
+        connection_loader.get(name, class_only=True) for name in ("ssh", "local")
+    ]
 
 
 def _wrap_playbook_loading() -> None:
