@@ -21,7 +21,7 @@ _MAX_ERROR_LINES = 12
 
 
 class _Stop(Exception):
-    """Ansible must not go on, or has nothing left to do."""
+    """Ansible must not go on."""
 
 
 class Bridge:
@@ -51,6 +51,9 @@ class Bridge:
             with shared.slot(ctx, self._handle), private_folder() as private:
                 environment = job.environment(private, ctx.cache_dir)
                 ended = run_ansible(ctx, job.command(), environment, private, self._serve)
+            if ended.code == 0:
+                self.report.forget_failures()  # as after `meta: clear_host_errors`
+            elif self.report.failure is None:  # some errors of an include reach no callback
                 self.error = _error_of(ended)
         except _Stop:
             pass
@@ -99,7 +102,6 @@ class Bridge:
                 self._refuse(refusals.facts_of_other_host(fields["name"]))
             case "end":
                 report.rescued = fields["rescued"]
-                raise _Stop  # which saves the time that Python needs to exit
             case _:
                 pass
         return Reply()
@@ -129,7 +131,7 @@ class Bridge:
 
 
 def _error_of(ended: Exit) -> str:
-    """Explain why Ansible has exited before the end of the playbook."""
+    """Explain why Ansible has failed, although none of its tasks has."""
     text = _ERROR.split(ended.printed, maxsplit=1)[-1].strip()
     if not text:
         return f"ansible-playbook ended unexpectedly, with exit code {ended.code}"

@@ -25,7 +25,8 @@ class Job:
     def command(self) -> list[str]:
         """Return the command line, which has no values of variables."""
         target = self.target
-        command = [str(self.program), f"--limit={target.name}", f"--user={self.login}"]
+        # Without the comma, Ansible would split a name such as pc1:2222 at the colon.
+        command = [str(self.program), f"--limit={target.name},", f"--user={self.login}"]
         command += [f"--inventory={source}" for source in (*target.ansible_paths, "preflight,")]
         if self.become and not self.params.playbook:
             command += ["--become", f"--become-user={self.become}"]

@@ -55,7 +55,8 @@ class Remote:
         if request.fields["switches_account"]:
             account = "root" if self._become == "root" else ""  # su and sudo ask root for nothing
         folders = set(_TEMPORARY_FOLDER.findall(command))
-        self._temporary_folders |= folders
+        if not step.is_async:  # which still needs its folder after the run, and removes it itself
+            self._temporary_folders |= folders
         result = self._handle.run_command(
             _RUN_VARIABLE,
             env={_VARIABLE: command},

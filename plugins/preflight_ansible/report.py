@@ -57,6 +57,9 @@ class Report:
         """The failure that has ended the play. Later ones are from handlers or from ``always``."""
         return next(iter(self._failures[self.rescued :]), None)
 
+    def forget_failures(self) -> None:
+        self._failures.clear()
+
     def start(self, name: str, path: str, action: str, depends_on_check_mode: bool) -> None:
         # A review must also apply in another checkout, so no name has this computer's paths.
         name = _ABSOLUTE_PATH.sub("", name.replace(os.getcwd() + os.sep, ""))

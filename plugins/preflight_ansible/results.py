@@ -72,11 +72,14 @@ def changes_of(task: str, result: Result) -> Iterator[Change]:
     for part in parts_of(result):
         if not part.get("changed"):
             continue
-        subject = part.get("dest") or part.get("path") or part.get("label")
-        name = f"{task}: {subject}" if subject else task
         diffs = part.get("diff") or []
+        diffs = cast("list[Result]", diffs if isinstance(diffs, list) else [diffs])
+        # Only the old side's header is a path on the target. The other may be a temporary file.
+        header = next((diff["before_header"] for diff in diffs if "before_header" in diff), "")
+        subject = part.get("dest") or part.get("path") or header or part.get("label")
+        name = f"{task}: {subject}" if subject else task
         has_diff = False
-        for diff in cast("list[Result]", diffs if isinstance(diffs, list) else [diffs]):
+        for diff in diffs:
             before, after = (
                 _side(diff.get("before")),
                 _side(diff.get("after") or diff.get("prepared")),

@@ -7,6 +7,7 @@ import json
 from preflight_ansible.bridge import Bridge
 from preflight_ansible.job import Job
 from preflight_ansible.report import Task
+from preflight_ansible.results import Result
 from preflight_sdk import ApplyResult, CheckResult, Context, Handle
 
 _MAX_NAMED_TASKS = 3
@@ -47,6 +48,8 @@ def perform(job: Job, ctx: Context, handle: Handle) -> ApplyResult:
     bridge.run()
     report, failure = bridge.report, bridge.report.failure
     error = bridge.error or (bridge.describe(failure) if failure else "")
+    if job.params.module and not error:
+        _show_answer(report.last_result, handle)
     changed: bool | None = report.has_changed
     if error and not changed and bridge.may_have_acted:
         changed = None  # the task that failed may have done a part of its work
@@ -59,6 +62,13 @@ def perform(job: Job, ctx: Context, handle: Handle) -> ApplyResult:
         data=_data(job, bridge),
         warnings=bridge.warnings,
     )
+
+
+def _show_answer(result: Result, handle: Handle) -> None:
+    """Show what a single module has printed, as a ``shell`` task does."""
+    for name in ("stdout", "stderr"):
+        if text := result.get(name):
+            handle.output(str(text))
 
 
 def _nothing_to_run(job: Job) -> str:

@@ -88,7 +88,9 @@ def apply(tool: str, server: Sshd, port: int, count: int, repeats: int, cache: s
     return cost
 
 
-def compare(title: str, server: Sshd, port: int, count: int, repeats: int, cache: str) -> list[Cost]:
+def compare(
+    title: str, server: Sshd, port: int, count: int, repeats: int, cache: str
+) -> list[Cost]:
     costs = [apply(tool, server, port, count, repeats, cache) for tool in (PLAIN, PLUGIN)]
     for tool, cost in zip((PLAIN, PLUGIN), costs, strict=True):
         print(f"{title}, {tool}: {cost.wall:.1f} s, CPU {cost.cpu:.1f} s, {cost.peak:.0f} MiB")

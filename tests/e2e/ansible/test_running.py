@@ -52,12 +52,14 @@ def test_a_failure_names_the_task_its_place_and_the_cause_and_handlers_still_run
     assert "  rescued" in site.lines()
 
 
+@full
 def test_one_module_registers_its_result(site):
     later = {"file": {"dest": "THERE/copy", "content": "{{ echoed.data.stdout }}"}}
     arguments = {"argv": ["echo", "{{ '{{ 6*7 }}' }}"]}
     site.task(later, keys={"register": "echoed"}, module="ansible.builtin.command", args=arguments)
     site.results()
     assert site.made() == {"copy": "{{ 6*7 }}"}
+    assert site.lines()[-1] == "{{ 6*7 }}"
 
 
 @full
@@ -207,6 +209,15 @@ def test_async_works_with_a_warning(site):
 
 
 @full
+def test_an_async_task_that_nobody_waits_for_outlives_the_run(site):
+    script = "until [ -e THERE/go ]; do sleep 0.1; done; echo > THERE/done"
+    site.role({"shell": script, "async": 120, "poll": 0})
+    site.results()
+    (site.there / "go").touch()
+    site.wait_for_file("done")
+
+
+@full
 def test_the_timeout_of_an_ansible_task_stops_its_command(site):
     site.role({"name": "Slow", "raw": "sleep 600", "timeout": 1})
     assert site.results(code=1)[0]["error"].startswith("web : Slow (roles/web/tasks/main.yml:1): ")
@@ -229,6 +240,12 @@ def test_an_error_outside_any_task_has_its_place(site):
     error = site.results(code=1)[0]["error"]
     assert "no_such_module" in error.splitlines()[0]
     assert "hidden.yml" in error
+
+
+@full
+def test_a_dynamic_include_of_a_missing_role_fails_the_task(site):
+    site.hidden_role({"include_role": {"name": "no_such_role"}})
+    assert "no_such_role" in site.results(code=1)[0]["error"]
 
 
 @full

@@ -49,9 +49,14 @@ def _save_cpu_time() -> None:
     gc.freeze()
     gc.set_threshold(50_000)
     # Ansible would import all connection plugins in advance, with the libraries for WinRM.
-    connection_loader.all = lambda **_: [
-        connection_loader.get(name, class_only=True) for name in ("ssh", "local")
-    ]
+    load_all = connection_loader.all
+
+    def load_usable(**options: Any) -> Any:
+        if options.get("class_only"):
+            return [connection_loader.get(name, class_only=True) for name in ("ssh", "local")]
+        return load_all(**options)
+
+    connection_loader.all = load_usable
 
 
 def _wrap_playbook_loading() -> None:
