@@ -302,7 +302,10 @@ async def with_file_rules(report: OnItemResult, ctx: TaskContext) -> AsyncGenera
                 result = replace(result, failure=rules.with_cause(result.failure, result.index))
             if _changes_of(result):
                 check = result.check or CheckResult(
-                    needs_change=result.needs_change, message=result.message, changes=result.changes
+                    needs_change=result.needs_change,
+                    message=result.message,
+                    changes=result.changes,
+                    cannot_predict=result.cannot_predict,
                 )
                 result = replace(result, check=rules.judge(check, result.index, public, ctx))
             report(result)

@@ -175,7 +175,9 @@ class PluginLoop:
                     outcome, may_apply = last, index not in just_applied
                 if needs_change and may_apply:
                     due[index] = check.check or CheckResult(
-                        needs_change=True, changes=check.changes
+                        needs_change=True,
+                        changes=check.changes,
+                        cannot_predict=check.cannot_predict,
                     )
                 elif needs_change or not due:
                     # An item that needs no change stays open while an earlier item is due, because

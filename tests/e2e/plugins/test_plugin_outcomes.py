@@ -171,6 +171,15 @@ def test_a_review_covers_the_tasks_that_depend_on_an_open_outcome(site):
     assert site.outcome.code == 0
 
 
+@pytest.mark.tier("full", "loop")
+@forms
+def test_a_review_allows_a_further_attempt_with_nothing_left_to_predict(site, form):
+    site.write(retries=1, **form)
+    (site / "a-fail").touch()
+    site.run("check", "--save", "review.json")
+    assert site.statuses("apply", "--reviewed", "review.json") == ["changed", "changed"]
+
+
 def test_a_rollout_reads_each_diff_and_applies_what_no_check_can_see(site):
     site.hosts("a", "b")
     site.write()

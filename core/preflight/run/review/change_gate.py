@@ -84,6 +84,8 @@ class ChangeGate:
 def _bound_changes(check: CheckResult) -> list[Change]:
     if check.essential is not None:
         return check.essential
+    if check.cannot_predict:  # the review has approved that it runs, whatever its message
+        return check.changes
     return check.changes or [Change(path="", after=check.message)]
 
 
