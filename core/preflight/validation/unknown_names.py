@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from preflight.errors import Problem
 from preflight.modules import BUILTINS
 from preflight.parsing.suggest import did_you_mean
+from preflight.project.playbook.ansible import module_offer, needs_ansible
 from preflight.project.playbook.model import Playbook, TaskSpec
 
 ModuleKind = Callable[[str], str | None]
@@ -26,7 +27,8 @@ def unknown_modules(
     for task in playbook.tasks:
         if kinds[task.module] is None:
             others = [name for name, kind in kinds.items() if kind]
-            hint = _source_hint(playbook, task) or did_you_mean(task.module, [*BUILTINS, *others])
+            hint = _source_hint(playbook, task) or _ansible_hint(task)
+            hint = hint or did_you_mean(task.module, [*BUILTINS, *others])
             hint = explain_missing(task.module, hint)
             problems.append(task.problem(f"unknown module {task.module!r}{hint}"))
     return problems
@@ -42,6 +44,11 @@ def _source_hint(playbook: Playbook, task: TaskSpec) -> str:
                 f"with your keys. If you trust its source, add to preflight.yml: plugins: {entry}"
             )
     return ""
+
+
+def _ansible_hint(task: TaskSpec) -> str:
+    """Offer Ansible for a module of Ansible's that preflight does not have."""
+    return f": {module_offer(task.module, task.params)}" if needs_ansible(task.module) else ""
 
 
 def unknown_tags(

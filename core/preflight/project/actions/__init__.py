@@ -62,7 +62,11 @@ def find_action(
         elif near_miss := next(filter(None, map(misnamed, candidates)), None):
             hint = f": rename {near_miss} to {ACTION_NAME}"
         elif roles:
-            hint = f": write the role's tasks in {roles[0]}; see 'preflight help ansible'"
+            hint = (
+                ": to run this Ansible role unchanged, write `{module: ansible, params: {roles: "
+                f"[{ref}]}}}}`; to convert it, write the role's tasks in {roles[0]}; see "
+                "'preflight help ansible'"
+            )
         elif BUILTIN_PREFIX + ref in known:
             hint = f"; did you mean {BUILTIN_PREFIX + ref!r}?"
         elif not (hint := did_you_mean(ref, known)):

@@ -9,9 +9,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from pathlib import Path
 
 from preflight.advice import Advice
+from preflight.errors import Problem
 from preflight.parsing.nested import KeyPath, as_dict, as_list
+from preflight.parsing.source import Source
 from preflight.project.playbook.ansible_windows import MISSING_FILE, SHARE_LOGIN, WINDOWS_HINTS
 from preflight.project.playbook.model import Builtins
 
@@ -21,6 +24,10 @@ def by_name(hints: Mapping[str, str]) -> dict[str, str]:
     return {name: hint for names, hint in hints.items() for name in names.split()}
 
 
+_RUN_ROLE = (
+    "to run a role unchanged, write the task `{module: ansible, params: {roles: [NAME]}}`; or "
+    "make the role an action and call it with 'uses'"
+)
 _MOVE_TASKS = (
     "move the tasks to an action and call it with 'uses'; in a role, that is "
     "roles/NAME/PART/action.yml and 'uses: NAME/PART'"
@@ -62,9 +69,15 @@ MODULE_HINTS = by_name(
             "or preflight/git-sync on Windows; it discards local changes, as force: true does, "
             "unless you add 'reset: false'"
         ),
-        "import_playbook": "list the playbook under 'import' to run it first",
-        "import_role include_role": "make the role an action and call it with 'uses'",
-        "import_tasks include include_tasks": f"paste the file's tasks here, or {_MOVE_TASKS}",
+        "import_playbook": (
+            "to run an Ansible playbook unchanged, write `{module: ansible, params: {playbook: "
+            "base.yml}}`; list a converted playbook under 'import' to run it first"
+        ),
+        "import_role include_role": _RUN_ROLE,
+        "import_tasks include include_tasks": (
+            "to run the file unchanged, write `{module: ansible, params: {tasks: setup.yml}}`; or "
+            f"paste the file's tasks here, or {_MOVE_TASKS}"
+        ),
         "include_vars": _MOVE_VARS,
         "ini_file": "add 'format: ini' unless the file's name ends in .ini",
         "lineinfile": MISSING_FILE,
@@ -109,9 +122,11 @@ _RESET_CONNECTION = (
     "remove it: tasks with 'become' get new groups and /etc/environment by themselves; for other "
     "tasks, or after a script, see 'preflight help reset_connection'"
 )
-_NO_EQUIVALENT = "this Ansible module has no equivalent: use 'shell', 'powershell' or a plugin"
+_NO_EQUIVALENT = "this Ansible module has no equivalent"
+# Modules that we do not have, and that the plugin ``ansible`` can run on their own.
 _WITHOUT_EQUIVALENT = frozenset(
     {"alternatives", "debconf", "find", "known_hosts", "modprobe", "pip", "snap", "uri"}
+    | {"apt_key", "apt_repository", "git", "locale_gen", "mount", "nmcli", "sysctl"}
 )
 KEYWORD_HINTS = by_name(
     {
@@ -149,7 +164,7 @@ KEYWORD_HINTS = by_name(
         "no_log": "store the value as a secret, which is masked in all output",
         "post_tasks pre_tasks": "list them in order under 'tasks'",
         "remote_user": "set 'username' in the inventory",
-        "roles": "call an action with 'uses' in a task",
+        "roles": _RUN_ROLE,
         "run_once": (
             "write `when: inventory_hostname == groups['NAME'][0]`; unlike with run_once, the task "
             "runs nowhere if that host is offline or not selected, and the other hosts neither "
@@ -181,6 +196,7 @@ KEYWORD_HINTS = by_name(
 )
 _OTHER_LOOP = "write `for_each: [a, b]`, or give 'for_each' a template that builds the list"
 _COLLECTIONS = ("ansible.", "community.", "chocolatey.")
+_WINDOWS_COLLECTIONS = ("ansible.windows.", "community.windows.", "chocolatey.")
 _OFF = ("false", "no", "off", "0")
 _PLAY_KEYS = ("hosts", "tasks", "roles", "import_playbook", "ansible.builtin.import_playbook")
 _TASK_LISTS = ("tasks", "pre_tasks", "post_tasks", "handlers", "block")
@@ -208,6 +224,9 @@ def module_hint(key: str, builtins: Builtins, params: object = None) -> str:
         return _RESET_CONNECTION
     portable = name.removeprefix("win_")
     declared = equivalents(builtins)
+    if name in _WITHOUT_EQUIVALENT:
+        conversion = f"; without Ansible, {MODULE_HINTS[name]}" if name in MODULE_HINTS else ""
+        return f"{_NO_EQUIVALENT}: {module_offer(key, params)}{conversion}"
     for candidate in (name, portable):
         hints: list[str] = []
         if choices := declared.get(candidate):
@@ -219,8 +238,22 @@ def module_hint(key: str, builtins: Builtins, params: object = None) -> str:
             hints.append(note)
         if hints:
             return "; ".join(hints)
-    is_module = is_qualified or portable != name or name in _WITHOUT_EQUIVALENT
-    return _NO_EQUIVALENT if is_module else ""
+    if portable != name or key.startswith(_WINDOWS_COLLECTIONS):  # the plugin refuses Windows
+        return f"{_NO_EQUIVALENT}: use 'shell', 'powershell' or a plugin"
+    return f"{_NO_EQUIVALENT}: {module_offer(key, params)}" if is_qualified else ""
+
+
+def needs_ansible(module: str) -> bool:
+    """Return whether a name is certainly that of an Ansible module that the plugin can run."""
+    is_qualified = module.startswith(_COLLECTIONS) and not module.startswith(_WINDOWS_COLLECTIONS)
+    return is_qualified or module in _WITHOUT_EQUIVALENT
+
+
+def module_offer(name: str, params: object) -> str:
+    """Return the advice to run a module with Ansible itself."""
+    from preflight.project.playbook.ansible_offers import offer_module  # only for errors
+
+    return offer_module(name, params)
 
 
 def params_note(module: str, params: object) -> str:
@@ -241,12 +274,27 @@ def is_off(value: object) -> bool:
     return str(value).lower() in _OFF
 
 
-def has_plays(entries: object) -> bool:
-    """Return whether a list holds Ansible's plays, as opposed to tasks."""
-    return any(key in as_dict(entry) for entry in as_list(entries) for key in _PLAY_KEYS)
+def list_problems(source: Source, builtins: Builtins) -> list[Problem]:
+    """Return the errors of a playbook that is a list, as Ansible's playbooks and task files are."""
+    from preflight.project.playbook.ansible_offers import offer_file  # only for errors
+
+    entries = source.data
+    has_plays = any(key in as_dict(entry) for entry in as_list(entries) for key in _PLAY_KEYS)
+    hints = [source.problem(hint, at, key=True) for at, hint in _foreign_keys(entries, builtins)]
+    rule = "a playbook must be a map, got a list: indent the list under 'tasks:'"
+    if has_plays:
+        rule = (
+            "a playbook must be a map, got a list of plays: write one play per file, "
+            "without the dash before it"
+        )
+    if not hints:
+        return [source.problem(rule)]
+    offer = offer_file(Path(source.file), entries, has_plays=has_plays)
+    conversion = f"to convert it instead, see 'preflight help ansible'; {rule}"
+    return [source.problem(offer), source.problem(conversion), *hints]
 
 
-def foreign_keys(
+def _foreign_keys(
     entries: object, builtins: Builtins, path: KeyPath = ()
 ) -> Iterator[tuple[KeyPath, str]]:
     """Yield the path of each Ansible name in a list of plays or tasks, and a message for it."""
@@ -256,4 +304,4 @@ def foreign_keys(
             if hint and key not in builtins:
                 yield (*path, index, key), f"{key!r} is from Ansible: {hint}"
             if key in _TASK_LISTS:
-                yield from foreign_keys(value, builtins, (*path, index, key))
+                yield from _foreign_keys(value, builtins, (*path, index, key))

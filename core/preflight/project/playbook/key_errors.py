@@ -30,6 +30,7 @@ from preflight.project.playbook.ansible import (
     is_off,
     keyword_hint,
     module_hint,
+    module_offer,
     params_note,
 )
 from preflight.project.playbook.model import Builtins, ModuleSyntax, OtherModule
@@ -177,7 +178,9 @@ def is_mistyped_module(violation: Violation, builtins: Builtins) -> bool:
     return bool(module_hint(key, builtins)) or (key != "" and nearest(key, known) in builtins)
 
 
-def as_unknown_module(errors: list[Violation], builtins: Builtins) -> list[Violation] | None:
+def as_unknown_module(
+    errors: list[Violation], fields: Mapping[str, object], builtins: Builtins
+) -> list[Violation] | None:
     """Reword the errors of a task without a module, if only one key can be meant as its module."""
     known = [*RawTask.__struct_encode_fields__, *builtins]
     unknown = (key for key in map(_unknown_key, errors) if key is not None)
@@ -186,8 +189,8 @@ def as_unknown_module(errors: list[Violation], builtins: Builtins) -> list[Viola
     if len(names) != 1:
         return None
     hint = (
-        "no built-in module has this name: use 'shell' or 'powershell', or call a plugin with "
-        "'module: NAME' and 'params: …'"
+        f"no built-in module has this name: {module_offer(names[0], fields.get(names[0]))}; or use "
+        "'shell' or 'powershell', or call a plugin with 'module: NAME' and 'params: …'"
     )
     return _with_hints(errors, {names[0]: hint})
 

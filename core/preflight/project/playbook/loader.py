@@ -28,7 +28,7 @@ from preflight.parsing.nested import as_dict, as_list, as_str
 from preflight.parsing.source import Source, read_source
 from preflight.parsing.suggest import did_you_mean, nearest
 from preflight.project.playbook.action_file import ActionFile
-from preflight.project.playbook.ansible import foreign_keys, has_plays
+from preflight.project.playbook.ansible import list_problems
 from preflight.project.playbook.config_namesakes import with_config_files
 from preflight.project.playbook.expansion import MAX_TASKS, Expansion, merge_become
 from preflight.project.playbook.graph import TaskIndex, toposort
@@ -114,22 +114,8 @@ class _Loader:
         self._become: list[object] = []  # in increasing precedence
 
     def playbook(self, path: Path) -> Playbook:
-        source = read_source(path)
+        source = self._read_playbook(path)
         document = source.data
-        if isinstance(document, list):
-            message = "a playbook must be a map, got a list: indent the list under 'tasks:'"
-            if has_plays(source.data):
-                message = (
-                    "a playbook must be a map, got a list of plays: write one play per file, "
-                    "without the dash before it"
-                )
-            hints = [
-                source.problem(hint, key_path, key=True)
-                for key_path, hint in foreign_keys(source.data, self._builtins)
-            ]
-            if hints:
-                message += "; to convert it, see 'preflight help ansible'"
-            raise ConfigError([source.problem(message), *hints])
 
         # Tasks and health checks are sorted separately, and the health checks come last.
         loaded = self._load_file(source)
@@ -172,6 +158,12 @@ class _Loader:
             has_become=has_become,
             declines_become=any(each is False for each in self._become),
         )
+
+    def _read_playbook(self, path: Path) -> Source:
+        source = read_source(path)
+        if isinstance(source.data, list):
+            raise ConfigError(list_problems(source, self._builtins))
+        return source
 
     def _health_check(self, task: TaskSpec) -> TaskSpec:
         if message := health_error(task, self._builtins):
@@ -260,7 +252,7 @@ class _Loader:
             self._is_partial = True
             return []
         try:
-            steps = [] if real in self._files else self._load_file(read_source(path))
+            steps = [] if real in self._files else self._load_file(self._read_playbook(path))
         except ConfigError as exc:
             self.problems += exc.problems
             self._is_partial = True

@@ -132,7 +132,7 @@ class StepReader:
         errors = task_violations(fields, self._builtins, params=param_names, params_key=params_key)
         mistyped = any(is_mistyped_module(error, self._builtins) for error in errors)
         has_module = mistyped or inline or "module" in raw or "uses" in raw
-        if not has_module and (reworded := as_unknown_module(errors, self._builtins)):
+        if not has_module and (reworded := as_unknown_module(errors, fields, self._builtins)):
             errors, mistyped = reworded, True
         self.report(base, errors)
         module = "" if mistyped and not inline else self._module(base, raw, inline)

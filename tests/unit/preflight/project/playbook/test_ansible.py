@@ -47,12 +47,13 @@ def snippets(hints):
 
 def test_hints_for_modules_and_keywords_give_valid_tasks(tmp_path):
     tasks = [yaml.safe_load(text) for text in snippets(MODULE_HINTS)]
-    tasks += [sh("true") | yaml.safe_load(text) for text in snippets(KEYWORD_HINTS)]
+    keywords = map(yaml.safe_load, snippets(KEYWORD_HINTS))
+    tasks += [keys if "module" in keys else sh("true") | keys for keys in keywords]
     assert len(tasks) > 10
     site = Site(tmp_path)
     site.edit("preflight.yml", '"hosts"', '"groups": {"NAME": {}}, "hosts"')
     site.edit("preflight.yml", '"transport"', '"groups": ["NAME"], "transport"')
-    for source in ("player.asc", "player.list"):
+    for source in ("player.asc", "player.list", "base.yml", "setup.yml", "roles/NAME/README"):
         site.write(source, "")
     loops = {"videos": {"day": 1}, "folders": ["a"], "users": [{"files": ["a"]}]}
     site.playbook(*tasks, vars={**loops, "nas_password": "{{ env.NAS }}"})

@@ -271,7 +271,9 @@ def test_keys_of_other_tools_get_hints(tmp_path: Path) -> None:
         "play.yml:1:1: at /hosts: unknown key 'hosts': write 'targets' above 'tasks'; "
         "preflight.yml lists the groups and hosts",
         "play.yml:2:25: at /tasks/0/roles: unknown key 'roles': "
-        "call an action with 'uses' in a task",
+        "to run a role unchanged, write the task "
+        "`{module: ansible, params: {roles: [NAME]}}`; or make the role an action and call it with "
+        "'uses'",
     ]
 
 
