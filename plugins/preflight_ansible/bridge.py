@@ -120,7 +120,7 @@ class Bridge:
         if reason == "secret":
             variable, _, reference = name.rpartition(" ")
             return refusals.literal_secret(variable, reference)
-        return refusals.variable_not_passed(name, "preflight")
+        return refusals.variable_not_passed(name)
 
     def _refuse(self, reason: str, culprit: Task | None = None) -> None:
         """Stop Ansible if there is a reason. A failed task would not do: a role can ignore it."""

@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+from functools import cached_property
+from typing import TYPE_CHECKING
+
 from preflight_ansible import refusals
 from preflight_ansible.installation import AnsibleMissing, find_ansible_playbook
 from preflight_ansible.job import Job
 from preflight_ansible.params import Params, load_params
-from preflight_sdk import ApplyResult, CheckResult, Context, Handle, InvalidParams
+from preflight_sdk import ApplyResult, CheckResult, Context, Handle, InvalidParams, ValidateResult
+
+if TYPE_CHECKING:
+    from preflight_ansible.scan import Scanner
 
 
 class Ansible:
@@ -20,6 +26,15 @@ class Ansible:
     max_concurrency = 1
 
     _login = ""
+
+    def validate(self, ctx: Context, args: dict[str, object]) -> ValidateResult:
+        return self._scanner.validate(ctx, args)
+
+    @cached_property
+    def _scanner(self) -> Scanner:
+        from preflight_ansible.scan import Scanner  # slow, and a target's process never needs it
+
+        return Scanner()
 
     def check(self, ctx: Context, args: dict[str, object], handle: Handle) -> CheckResult:
         job = self._job(ctx, args, handle, is_dry_run=True)

@@ -12,7 +12,7 @@ _ONE_MACHINE = "preflight runs Ansible separately for each machine"
 
 RUN_ONCE = (
     f"run_once would run on every machine, because {_ONE_MACHINE}: remove it if the task may be "
-    "repeated, or replace it with `when: inventory_hostname == groups['GROUP'][0]`"
+    "repeated, or replace it with `when: inventory_hostname == 'NAME'`"
 )
 SERIAL = (
     f"serial would not limit anything, because {_ONE_MACHINE}: remove it, and write "
@@ -107,9 +107,26 @@ def literal_secret(variable: str, reference: str) -> str:
     )
 
 
-def variable_not_passed(variable: str, origin: str) -> str:
-    """Return the message for a variable that preflight sets in ``origin``, unknown to Ansible."""
-    return f"Ansible would not get the value of {variable} from {origin}: {_pass_it(variable)}"
+def variable_not_passed(variable: str) -> str:
+    """Return the message for a variable that preflight sets, and that Ansible does not get."""
+    return f"Ansible would not get the value of {variable} from preflight: {_pass_it(variable)}"
+
+
+def members_unknown(group: str) -> str:
+    """Return the message for a template that lists a group of preflight's own inventory."""
+    return (
+        f"groups['{group}'] would have only one machine, because Ansible cannot read preflight's "
+        "own inventory: use an Ansible inventory, or read the members from a variable that you "
+        f"pass, as in `vars: {{members: \"{{{{ groups['{group}'] }}}}\"}}`"
+    )
+
+
+def missing_role(name: str) -> str:
+    """Return the message for a role that is in none of Ansible's folders."""
+    return (
+        f"there is no role {name} in roles/ next to the playbook, or in Ansible's roles_path: "
+        "check the name, or install the role with ansible-galaxy"
+    )
 
 
 def _pass_it(variable: str) -> str:

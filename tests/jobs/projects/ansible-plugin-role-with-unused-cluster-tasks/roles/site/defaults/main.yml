@@ -1,0 +1,3 @@
+site_title: Untitled
+site_port: 80
+site_clustered: false
