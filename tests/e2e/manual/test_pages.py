@@ -226,6 +226,8 @@ def _is_excluded(page: str, command: str) -> bool:
         return command not in INTERACTIVE
     if page == "docs/guides/common-tasks.md":  # see test_common_tasks.py
         return True
+    if page == "docs/guides/run-ansible.md":  # see tests/jobs/test_ansible_guide.py
+        return True
     if page in KIOSK_PAGES and "site.yml" in command:
         return True
     return any(re.fullmatch(pattern, command) for pattern in EXCLUDED)
