@@ -59,8 +59,9 @@ def _ask(ctx: Context, program: Path) -> list[list[str]]:
             f"cannot run {program}: {exc.strerror}; reinstall ansible-core"
         ) from exc
     if done.returncode:
-        lines = done.stderr.strip().splitlines()
-        cause = lines[-1] if "Traceback" in done.stderr else " ".join(lines[:3])
+        # Only a traceback is indented, and it ends with its cause.
+        lines = [line for line in done.stderr.splitlines() if line[:1].strip()]
+        cause = " ".join(line for line in lines[-3:] if not line.startswith("Traceback"))
         raise InvalidParams(f"Ansible cannot start: {cause}; try 'ansible-config dump'")
     values = {entry.get("name"): entry.get("value") for entry in json.loads(done.stdout)}
     return [values["DEFAULT_ROLES_PATH"], values["COLLECTIONS_PATHS"]]
