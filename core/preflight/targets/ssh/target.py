@@ -158,11 +158,13 @@ class SshTarget:
         """See :class:`RenewsLogin`. A Windows session stays, since it holds state of the run."""
         if self._connections is None or self.info.runtime_kind != "posix-shell":
             return
-        while self._operations:  # of a background task, which must not lose its connection
-            self._is_idle.clear()
-            await self._is_idle.wait()
-        async with self._logging_out:
-            await _disconnect(self._connections, self._session)
+        while True:
+            async with self._logging_out:
+                if not self._operations:
+                    await _disconnect(self._connections, self._session)
+                    return
+                self._is_idle.clear()
+            await self._is_idle.wait()  # a background task must not lose its connection
 
     exec = _delegate(Machine.exec)
     put_file = _delegate(Machine.put_file)
