@@ -42,7 +42,7 @@ async def test_the_last_start_of_a_plugin_is_remembered_with_its_age(tmp_path):
     app.home.now = lambda: time.time() + 7300
     async with open_app(app) as ui:
         await ui.press("3")
-        await ui.sees("✓ ready", "as of 2h ago", "agreed     batch", "seconds")
+        await ui.sees("✓ ready", "as of 2h ago", "agreed     accounts", "seconds")
         plugin.write_text("#!/bin/sh\nexit 3\n")
         await ui.press("ctrl+r")
         await ui.sees("not started", "its file has changed since")
@@ -111,7 +111,7 @@ async def test_a_fix_is_tried_from_the_finished_run(tmp_path):
     ("ending", "expected"),
     [
         ("import missing_library", "cause      ModuleNotFoundError: No module named 'missing_lib"),
-        ("", "agreed     batch"),
+        ("", "agreed     accounts"),
     ],
     ids=["failed", "ready"],
 )
