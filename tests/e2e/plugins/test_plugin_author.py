@@ -44,7 +44,8 @@ def test_new_plugin_passes_its_test_and_verify(tmp_path: Path) -> None:
     reported = json.loads(verified.out)
     assert (verified.code, reported["failed"]) == (0, 0)
     assert [entry["id"] for entry in reported["requirements"] if entry["status"] != "passed"] == [
-        "V2-DV-01"
+        "V2-EX-09",
+        "V2-DV-01",
     ]
     shown = preflight(tmp_path, "plugin", "info", "my-thing")
     assert "absolute, on the target" in shown.out
