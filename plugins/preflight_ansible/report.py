@@ -50,7 +50,7 @@ class Report:
         self.unpredictable: list[Task] = []
         self.last_result: Result = {}
         self.rescued = 0
-        self.has_changed = False
+        self.changed_tasks: dict[Task, None] = {}
 
     @property
     def failure(self) -> Failure | None:
@@ -78,7 +78,8 @@ class Report:
         parts = parts_of(result)
         is_left_out = bool(self.changes or self.unpredictable)
         is_changed = any(part.get("changed") for part in (result, *parts))
-        self.has_changed |= is_changed
+        if is_changed:
+            self.changed_tasks[self.task] = None
         if status == "failed":
             self._failures.append(Failure(self.task, result, is_left_out))
         if is_changed and self._is_dry_run:

@@ -86,9 +86,9 @@ def changes_of(task: str, result: Result) -> Iterator[Change]:
             )
             if before != after:
                 has_diff = True
-                yield Change(name, before, after)
+                yield Change(name, before, after or "")  # None would count as a deletion
         if not has_diff:
-            yield Change(name, None, None)
+            yield Change(name, "", "")
 
 
 def _side(content: object) -> str | None:

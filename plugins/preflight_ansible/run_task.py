@@ -50,11 +50,14 @@ def perform(job: Job, ctx: Context, handle: Handle) -> ApplyResult:
     error = bridge.error or (bridge.describe(failure) if failure else "")
     if job.params.module and not error:
         _show_answer(report.last_result, handle)
-    changed: bool | None = report.has_changed
+    changed: bool | None = bool(report.changed_tasks)
     if error and not changed and bridge.may_have_acted:
         changed = None  # the task that failed may have done a part of its work
+    message = report.summary() if report.task.name else _nothing_to_run(job)
+    if report.changed_tasks and not job.params.module:
+        message += f"; changed: {_names([*report.changed_tasks])}"  # a plain apply has no diff
     return ApplyResult(
-        report.summary() if report.task.name else _nothing_to_run(job),
+        message,
         error=error,
         changed=changed,
         skipped=not (report.task.name or error),

@@ -31,6 +31,15 @@ def test_a_local_task_does_not_write_in_a_dry_run_either(site):
 
 
 @full
+def test_a_change_without_a_diff_or_to_an_empty_file_is_no_deletion(site):
+    (site.there / "page").write_text("old")
+    site.role({"ping": {}, "changed_when": True}, {"copy": {"dest": "THERE/page", "content": ""}})
+    output = site.run("check", "site.yml")
+    assert "web : ping  changed" in output
+    assert "deletion" not in output
+
+
+@full
 def test_show_diff_shows_the_content(site):
     site.role(WRITE, show_diff=True)
     assert "private words" in site.run("check", "site.yml")

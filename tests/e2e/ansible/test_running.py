@@ -25,7 +25,8 @@ def test_a_role_runs_once_and_triggers_on_change_only_when_it_changes(site):
     count = {"on_change": ["Bridge"], "shell": {"script": "echo x >> THERE/count"}}
     site.task({"name": "Count", **count}, roles=["web"], vars={"greeting": "{{ '{{ 6*7 }}' }}"})
 
-    assert [task["status"] for task in site.results()] == ["changed", "changed"]
+    role, handler = site.results()
+    assert (role["message"], handler["status"]) == ("1 changed; changed: web : Page", "changed")
     assert site.lines() == ["TASK web : Page", "  changed"]
     assert [task["status"] for task in site.results()] == ["ok", "skipped"]
     assert site.made() == {"page": "{{ 6*7 }} blue lobby", "count": "x\n"}
