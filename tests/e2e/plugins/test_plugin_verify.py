@@ -280,8 +280,8 @@ def test_failure_shows_requirement_and_frames(tmp_path: Path) -> None:
     assert "FAILED handshake" in completed.stdout
     assert "FAILED V2-HS-03  the reported name matches the file name [3]" in completed.stdout
     assert 'expected the name "demo", got "other"' in completed.stdout
-    count = len(REQUIREMENTS) - 2  # the plugin has no validate, and is not for a device
-    totals = f"{count - 1} of {count} applicable requirements passed, 2 do not apply\n"
+    count = len(REQUIREMENTS) - 1  # the plugin is not for a device
+    totals = f"{count - 1} of {count} applicable requirements passed, 1 do not apply\n"
     assert completed.stdout.endswith(totals)
 
 

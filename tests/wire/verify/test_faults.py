@@ -42,9 +42,6 @@ def run_kit(
     return {verdict.requirement.id: verdict for verdict in verify(subject, SCENARIOS)}
 
 
-NOT_OFFERED = ("V2-EX-09", "V2-DV-01")  # the plugin has no validate, and is not for a device
-
-
 def ids_with(verdicts: dict[str, Verdict], status: str) -> list[str]:
     return [id for id, verdict in verdicts.items() if verdict.status == status]
 
@@ -52,7 +49,7 @@ def ids_with(verdicts: dict[str, Verdict], status: str) -> list[str]:
 @pytest.mark.parametrize("variant", ["", "unmarked clean-up", "cannot predict"])
 def test_correct_plugin_passes(variant: str, tmp_path: Path) -> None:
     verdicts = run_kit(write_faulty_plugin(tmp_path, variant))
-    assert ids_with(verdicts, "passed") == [id for id in verdicts if id not in NOT_OFFERED]
+    assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
 
 
 @pytest.mark.tier("full")
@@ -81,7 +78,7 @@ def test_reports_only_the_injected_fault(fault: str, tmp_path: Path) -> None:
 
 def test_failure_only_in_parallel_is_not_reported(tmp_path: Path) -> None:
     verdicts = run_kit(write_faulty_plugin(tmp_path, "hangs when run in parallel"))
-    assert ids_with(verdicts, "passed") == [id for id in verdicts if id not in NOT_OFFERED]
+    assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
 
 
 def test_abort_leaves_no_process(tmp_path: Path) -> None:
@@ -108,7 +105,7 @@ def test_unspecified_behaviour_is_not_a_failure(tmp_path: Path) -> None:
 
 def test_generates_params_for_the_memory_target(tmp_path: Path) -> None:
     verdicts = run_kit(write_faulty_plugin(tmp_path), None)
-    assert ids_with(verdicts, "passed") == [id for id in verdicts if id not in NOT_OFFERED]
+    assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
     assert verdicts["V2-IM-01"].seen == 'params generated from its schema, {"folder": "example"}'
 
 
