@@ -120,9 +120,7 @@ REFUSED = {
     ),
     "collection": (
         {MAIN: "- include_role: {name: acme.site.a, tasks_from: x.yml}"}
-        | {
-            "collections/ansible_collections/acme/site/roles/a/tasks/x.yml": "- import_role: name=b"
-        }
+        | {"collections/ansible_collections/acme/site/roles/a/tasks/x.yml": "- import_role: name=b"}
         | {"collections/ansible_collections/acme/site/roles/b/tasks/main.yml": ONCE},
         "collections/ansible_collections/acme/site/roles/b/tasks/main.yml:1: run_once",
     ),
