@@ -44,7 +44,7 @@ _MAX_BASES = 4  # per task, so that checks with -e do not displace the plain one
 _DISABLED = (Reason.WHEN_FALSE, Reason.NOT_APPLICABLE)
 _NOT_NEEDED = (*_DISABLED, Reason.NOTHING_CHANGED)
 NOT_REACHED = ("unreachable", "not_started")
-WITHHELD = (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED)
+WITHHELD = (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED, Reason.TARGET_BUSY)
 """The reasons for which a reviewed apply leaves a change out."""
 
 

@@ -44,10 +44,13 @@ if TYPE_CHECKING:
 IfLocked = Literal["default", "wait", "leave", "pass", "join"]
 """What an apply does if another holds a machine's lock. Only ``pass`` makes that other one fail."""
 
+Confirm = Callable[[], Awaitable[None]]
+"""Raises if an apply that has written a note since the login, as during an upload, has passed."""
 SendLine = Callable[[JournalLine], Awaitable[None]]
 """Adds a line to the journal, in a round trip that it makes anyway."""
 
 _SHORT_HASH = 7
+_NO_NOTE = b"-"  # differs from every note, whereas an empty text would not be compared
 _GO_BACK = f"or {Advice.GO_BACK.format(warning=Warn.NEWER_COMMIT)}"
 
 
@@ -197,10 +200,12 @@ class ChangeTracker:
             if self._settings and not self._has_tried:
                 await self._write(target, self._journal_line(target, ()))
 
-    async def before_change(self, target: Target, task: str) -> None:
+    async def before_change(
+        self, target: Target, task: str, confirm: Confirm | None = None
+    ) -> None:
         """Make the opening write, unless only ``changed_when`` tells of a change."""
         if self._settings is None or task in self._settings.certain_tasks:
-            await self._open(target)
+            await self._open(target, confirm)
 
     async def after_tasks(self, target: Target, statuses: Mapping[str, str]) -> None:
         """Write the note if a task with ``changed_when`` has turned out to change the target."""
@@ -244,13 +249,13 @@ class ChangeTracker:
                 self._is_open = True
                 await self._write(target, self._journal_line(target))
 
-    async def _open(self, target: Target) -> None:
+    async def _open(self, target: Target, confirm: Confirm | None = None) -> None:
         async with self._writing:
             if self._is_open or self._has_tried:
                 return
             line = self._journal_line(target)
             if self._settings:
-                await self._write(target, line)
+                await self._write(target, line, confirm)
             elif line:  # a one-off command has no note
                 await exchange(target, "", b"", journal=line)
             self._is_open = True
@@ -266,7 +271,9 @@ class ChangeTracker:
         former = self._identity.former_names if self._identity and self.written is None else ()
         return journal_line(target.name, replace(entry, has_edits=has_edits, tasks=tasks), former)
 
-    async def _write(self, target: Target, journal: JournalLine | None) -> None:
+    async def _write(
+        self, target: Target, journal: JournalLine | None, confirm: Confirm | None = None
+    ) -> None:
         """Try to write the note. A correction spares that of an apply that has not waited."""
         assert self._settings is not None
         note = self._settings.note
@@ -275,7 +282,13 @@ class ChangeTracker:
         content, known = f"{text}\n".encode(), self._known.encode()
         is_first = self.written is None
         identity = self._identity.files_to_write() if self._identity and is_first else {}
-        if await exchange(target, name, content, known, identity, journal) == "":
+        if confirm and self._account:
+            known = _text_of_playbook(self._account, note).encode() or _NO_NOTE
+        found = await exchange(target, name, content, known, identity, journal)
+        if found and confirm:
+            await confirm()
+            found = await exchange(target, name, content, others=identity)
+        if found == "":
             self._known, self.written = text, note.summary()
             self._name_unknown_commit()
         self._has_tried = True
@@ -432,6 +445,14 @@ def _of_playbook(notes: list[ChangeNote], settings: ChangeSettings) -> list[Chan
 
 def _missed(notes: list[ChangeNote], checkout: Checkout) -> ChangeNote | None:
     return next((n for n in notes if checkout.has_missed(n.branch, n.authorship, n.twins)), None)
+
+
+def _text_of_playbook(account: Account, own: ChangeNote) -> str:
+    for line in account.change_notes:
+        note = decode_change_note(line)
+        if note and (note.project, note.playbook) == (own.project, own.playbook):
+            return line.strip()
+    return ""
 
 
 def _describe_run(note: ChangeNote) -> str:

@@ -89,7 +89,7 @@ class _State:
         """Take the note that a login has brought, unless this run has begun its changes."""
         if self.stage is _Stage.UNCHANGED:
             self.read(text)
-            self.found, self.overtaken_by = self.note, ""
+            self.found = self.note
 
     def read(self, text: str) -> None:
         """Take over the target's note if another run has written it."""
@@ -144,10 +144,6 @@ class NoteKeeper:
         """Use this connection from now on."""
         self._target = target
         self._state.logged_in(target.account.note)
-
-    def start_again(self) -> None:
-        """Let the next login renew the note. An upload may have begun, but nothing has changed."""
-        self._state.stage = _Stage.UNCHANGED
 
     @property
     def overtaking_run(self) -> str:
@@ -276,8 +272,6 @@ class NoteKeeper:
         return Soak(time.time(), self._settings.soak_s) if self._settings.soak_s else None
 
     def _with_change(self, task: str, note: Note) -> Note:
-        if self._state.stage is _Stage.UNCHANGED:  # after `start_again`, others may follow it
-            note = replace(note, runs=tuple(run for run in note.runs if run != self._run))
         if self._run not in note.runs:  # the check after the tasks begins the soak anew
             note = replace(note, soak=self._soak_from_now())
         # This is noted now, because a run that is killed writes nothing more.

@@ -179,7 +179,6 @@ async def put_content(
             # A plain upload needs fewer tools on the target.
             if content.remote_path or exc.reason is not Reason.MISSING_PREREQUISITE:
                 raise
-        await ctx.pipeline.before_change()
     if content.is_staged or not content.can_resume:
         return await _put_plain(dest, content, mode, ctx, then)
     from preflight.transfers.lost_scripts import LostScripts  # a check does not need it

@@ -208,7 +208,7 @@ def add_run_flags(
     add(
         "--if-busy",
         choices=("go", "wait", "leave"),
-        help="if another run is using a target: continue (go), wait, or exit with code 2 (leave). "
+        help="if another run is using a target: continue (go), wait, or give up (leave). "
         "By default, an apply waits up to 10 minutes for another apply",
         group=Group.LIMITS,
         position=5,

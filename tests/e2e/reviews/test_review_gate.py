@@ -68,7 +68,8 @@ def test_task_that_waited_for_another_run_replaces_nothing_unseen(site, loop):
         ) as second:
             second.wait_for("task_started", phase="apply")
             site.write("go", "")
-            assert (first.finish(), second.finish()) == (0, 3)
+            assert (first.finish(), second.finish()) == (1, 3)
+            first.wait_for("target_finished", reason="overlapped")
     assert site.read("out") == "unseen"
 
 

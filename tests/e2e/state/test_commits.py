@@ -253,10 +253,10 @@ def test_an_upload_keeps_the_note_of_a_colleague_who_applies_meanwhile(team, tmp
         try:
             wait_until(lambda: uploading.exists() or upload.done())
             assert not upload.done()
-            laptop.apply("--tags", "page")
+            laptop.apply("--tags", "page", "--if-busy", "go")
         finally:
             done.touch()
-        assert "ben has applied site.yml meanwhile" in upload.result()
+        assert "overlapped" in upload.result()
     assert not (office.machines / "films/new").exists()
     assert "ben has applied site.yml from commit" in office.apply(code=1)
 

@@ -132,6 +132,20 @@ def test_an_apply_starts_again_if_another_has_come_before_its_first_change(
     assert (counts["ok"], counts["changed"], counts["skipped"]) == (2, 3, 0)
 
 
+def test_a_rollout_is_not_halted_by_an_apply_that_has_only_met_its_lock(office):
+    for clone in office.ana, office.ben:
+        playbook = json.loads(clone.read("site.yml"))
+        clone.write("site.yml", json.dumps(playbook | {"health": [sh("true")]}))
+    waves = "--waves", "1", "--soak", "1ms"
+    ben = office.start(office.ben, *waves, "--if-busy", "leave", until="before")
+    ana = office.start(office.ana, *waves, until="between")
+    office.let_go("ben-before")
+    assert ending(ben) == (1, "target_busy")
+    assert not ben.wait_for("run_finished").get("open_halts")
+    office.let_go("ana-between")
+    assert ana.finish() == 0
+
+
 @pytest.mark.tier("full")
 def test_a_junit_report_has_each_task_once(office):
     ben = office.start(office.ben, "--output", "junit", until="before", events=False)

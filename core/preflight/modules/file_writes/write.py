@@ -95,8 +95,6 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
         The ``inspection`` shares the last round trip if it can. If it cannot, or if it is empty,
         the result has no state, and the caller has to inspect the file again.
         """
-        if self.content is None:  # so no upload announces the change
-            await ctx.pipeline.before_change()
         if is_windows(ctx):
             answer, sent_bytes = await self._commit_on_windows(ctx, inspection)
         else:

@@ -122,6 +122,13 @@ class MachineLock:
             error.may_retry = False
             raise error
 
+    async def confirm(self) -> None:
+        """Like :meth:`before_change`, but first ask whether another apply has passed this one."""
+        if self.is_held:
+            self._found = await self._perform("look")
+            self._fail_if_passed()
+            await self.before_change()
+
     async def try_to_hold(self) -> bool:
         """Take the lock for a write that the apply can do without."""
         has_changed_nothing = self._state is _State.LOOKING

@@ -131,7 +131,6 @@ class TargetRun:
         assert self._lock is not None
         report = self.report
         report.outcomes = Outcomes(self._plan, dry_run=False)
-        self._note.start_again()
         try:
             async with self._context.control.scope(self.name), slot.released():
                 await self._lock.wait()

@@ -141,12 +141,11 @@ class TaskJournal:
     async def begin_apply(self, to_apply: Sequence[int]) -> None:
         """Save the triggers and guard paths, and emit the basis and claims. Raises if not saved."""
         context, report = self._context, self._report
-        if not self._inputs.module.stages:  # an unfinished upload changes nothing
-            try:
-                await self._hold_lock()
-            except PreflightError:
-                report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
-                raise
+        try:
+            await self._hold_lock()  # also for an upload, since the pending-work file notes that
+        except PreflightError:
+            report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
+            raise
         if context.state is not None:
             problem = await context.state.before_change(
                 context.target.name,
@@ -158,7 +157,7 @@ class TaskJournal:
                 report.never_started.update(i for i in to_apply if not self.is_half_applied(i))
                 message = f"not applied, because the state could not record it: {problem}"
                 raise PreflightError(Reason.STATE_NOT_SAVED, message)
-        if not self._inputs.module.stages:
+        if not self._inputs.module.stages:  # an unfinished upload changes nothing
             await context.change_tracker.before_change(context.target, self._inputs.spec.key)
         await context.note.before_change(self._inputs.spec.key)
         claims = None
@@ -172,10 +171,11 @@ class TaskJournal:
             await state.wait_for_record(self._context.target.name)
 
     async def note_on_target(self) -> None:
-        """Hold the machine's lock, and tell the target that this run changes it."""
+        """Tell the target that this run changes it. A lost connection may have ended the lock."""
         context = self._context
         await self._hold_lock()
-        await context.change_tracker.before_change(context.target, self._inputs.spec.key)
+        confirm = context.lock.confirm if context.lock else None
+        await context.change_tracker.before_change(context.target, self._inputs.spec.key, confirm)
 
     async def _hold_lock(self) -> None:
         """A command takes the lock even if ``changed_when`` may later find no change."""

@@ -135,7 +135,6 @@ class TaskRun:
             return self.stopped(stop)
         except StartAgain:
             self._skip_remaining_items(Reason.TARGET_BUSY)
-            self.report.changed_nothing = True
             return self.skip(Reason.TARGET_BUSY)
         except ReviewError as refusal:
             return self._refused(refusal)
