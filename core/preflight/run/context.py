@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence, Set
 from contextlib import AbstractAsyncContextManager, nullcontext
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 import msgspec
 
@@ -38,9 +38,6 @@ from preflight.templating.results import Result
 from preflight.templating.scope import FindSecret, Scope, refuse_secret
 from preflight.warnings import NamedWarning
 
-if TYPE_CHECKING:
-    from preflight.run.target.machine_lock import MachineLock
-
 EmitLines = Callable[[TaskOutput, MoreOutput], tuple[list[Line], list[Line]]]
 """Emits lines, and returns the masked lines that were emitted and those that were held back."""
 
@@ -52,6 +49,19 @@ def discard_lines(_output: TaskOutput, _more: MoreOutput) -> tuple[list[Line], l
 
 class StartAgain(Exception):
     """A task must not make the target's first change, because another apply has come first."""
+
+
+class TaskLock(Protocol):
+    """A machine's lock, as its tasks see it. ``target/machine_lock.py`` describes the members."""
+
+    @property
+    def is_outdated(self) -> bool: ...
+
+    async def before_change(self) -> None: ...
+
+    async def confirm(self) -> None: ...
+
+    async def keep(self) -> None: ...
 
 
 class Modules(Protocol):
@@ -220,7 +230,7 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     skipped_by_tag: frozenset[str] = frozenset()
     note: NoteKeeper = msgspec.field(default_factory=NoteKeeper)
     change_tracker: ChangeTracker = msgspec.field(default_factory=ChangeTracker)
-    lock: MachineLock | None = None  # in the apply of a playbook
+    lock: TaskLock | None = None  # in the apply of a playbook
     only_checks: bool = False
     """The tasks of an apply stop after their checks, as in a rollout's first check."""
     check_deadline: float = float("inf")  # of a health check, in the loop's time

@@ -63,10 +63,10 @@ def cost(servers, folder, tmp_path, monkeypatch):
 def test_a_run_without_a_halt_spends_no_round_trip_on_halts(cost):
     """The rollout leaves a note on both targets. The first keeps its login, for one script."""
     assert cost("check", "good 1") == (2, 2)
-    assert cost("apply", "good 1") == (2, 12)
-    assert cost(ROLLOUT, "good 2") == (5, 25)
+    assert cost("apply", "good 1") == (2, 14)
+    assert cost(ROLLOUT, "good 2") == (5, 27)
     assert cost("check", "good 3") == (2, 2)
-    assert cost("apply", "good 3") == (2, 14)
+    assert cost("apply", "good 3") == (2, 16)
     assert cost("apply", "good 3") == (2, 4)
 
 
@@ -121,6 +121,6 @@ def test_a_halt_that_was_reverted_costs_no_round_trip(cost):
 
 @pytest.mark.tier("full")
 def test_a_soak_costs_one_round_trip_to_note_its_end(cost):
-    """0.9.0 took 24 scripts for these two targets. One more saves a login, two end journals."""
+    """0.9.0 took 24 scripts. One more saves a login, two end journals, and two take locks."""
     cost("apply", "good 1")
-    assert cost("apply --waves 1,rest --soak 1ms", "good 2") == (6, 27 + len(NAMES))
+    assert cost("apply --waves 1,rest --soak 1ms", "good 2") == (6, 27 + 2 * len(NAMES))

@@ -321,7 +321,7 @@ class TargetRun:
     async def _run_tasks(self, tasks: ReportedPass, context: TargetContext) -> Ending:
         report = self.report
         await self._run_pass(tasks)
-        if context.lock and context.lock.is_outdated:
+        if self._lock and self._lock.is_outdated:
             raise StartAgain
         if self.counts.changed or self.counts.failed:
             report.warn_of_refusal()
@@ -339,11 +339,11 @@ class TargetRun:
             await self._unless_cancelled(
                 partial(announce_change, target, self._plan.tasks, statuses)
             )
-        release = context.lock.release if context.lock and context.lock.is_held else None
+        release = self._lock.release if self._lock and self._lock.is_held else None
         await self._unless_cancelled(partial(report.close_journal, target, release))
-        if context.lock:
-            await self._unless_cancelled(context.lock.release)
-            report.overlap = context.lock.overlap
+        if self._lock:
+            await self._unless_cancelled(self._lock.release)
+            report.overlap = self._lock.overlap
 
         is_bundle = context.verify_folder is not None
         if not (is_bundle and self.counts.failed):  # it may have stopped for a restart
@@ -398,7 +398,7 @@ class TargetRun:
 
     async def _overrule_note(self, context: TargetContext) -> None:
         """Leave the note to another apply that has come meanwhile."""
-        if context.lock and await context.lock.try_to_hold():
+        if self._lock and await self._lock.try_to_hold():
             await context.change_tracker.overrule_note(context.target)
 
     async def _check_first(
@@ -432,8 +432,8 @@ class TargetRun:
         first.publish()
         self.report.outcomes = first.outcomes
         await self._settle_notes(context)
-        if context.lock:
-            await self._unless_cancelled(context.lock.release)
+        if self._lock:
+            await self._unless_cancelled(self._lock.release)
         await self._evaluate_health(context, "after")
         self._report_halts(context)
         return self.report.completed

@@ -132,7 +132,7 @@ class LocalTarget:
         """See :class:`HoldsLocks`. The engine itself would also outlast this target's cancel."""
         with suppress(OSError):
             self._lock_holder = self._lock_holder or start_lock_holder()
-        return self._lock_holder and ConnectionProcess(self._lock_holder.pid, "")
+        return ConnectionProcess(self._lock_holder.pid, "") if self._lock_holder else None
 
     async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
         """See :class:`MayDiscardChanges`."""
