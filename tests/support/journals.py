@@ -35,6 +35,8 @@ async def assert_journal_is_bounded(target):
     assert await write_file(target, journal_name("former"), f"{old}\n{renamed}\n".encode())
     assert await append(entry("it's $new"), ["former"]) == ["402", "398", "it's $new"]
 
+    assert "402" in await append(entry("wrong clock", days_ago=-800))
+
     # Commands that fill the journal remove older commands, and no apply.
     commands = (journal_line(target.name, entry(f"c{n}", playbook="")).text for n in range(2500))
     full = await read_from(target, [name], 0) + "\n".join(commands).encode()

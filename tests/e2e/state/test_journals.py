@@ -9,6 +9,8 @@ import pytest
 
 from tests.e2e.state.test_commits import Clone
 from tests.support.site import Site, sh
+from tests.support.ssh_fixtures import host_of
+from tests.support.sshd import sshd
 from tests.support.stub_programs import first_on_path, write_program
 
 MAIN = "from preflight_tui.__main__ import main_headless; main_headless()"
@@ -55,6 +57,49 @@ def test_a_colleague_reads_names_and_outcomes_but_no_values(clones):
         ("ana", "a", "Say {{ word }}", "changed"),
         ("ana", "a", "command", "changed"),
     ]
+
+
+def test_a_renamed_host_keeps_its_journal(tmp_path):
+    site = Clone(tmp_path / "site")
+    site.folder.mkdir()
+    site.machines.mkdir()
+    with sshd(f"SetEnv XDG_STATE_HOME={site.machines}", isolated=False) as server:
+        fields = "address", "port", "username", "private_key", "known_hosts_file", "ssh_config"
+        login = {field: getattr(host_of(server), field) for field in fields}
+
+        def call_it(name):
+            site.write(
+                "preflight.yml", json.dumps({"inventory": {"hosts": [{"name": name, **login}]}})
+            )
+            site.playbook({"name": f"As {name}", **sh("true")})
+            shutil.rmtree(site.folder / ".preflight", ignore_errors=True)
+
+        def journal():
+            site.run("changes", "--refresh")
+            return [(target, task) for _, target, task, _ in listed(site)]
+
+        call_it("lobby")
+        site.apply()
+        call_it("foyer")
+        assert journal() == [("foyer", "As lobby")]
+        site.apply()
+        call_it("foyer")
+        assert journal() == [("foyer", "As foyer"), ("foyer", "As lobby")]
+
+
+def test_a_journal_that_cannot_be_written_is_reported_and_not_called_complete(clones):
+    ana, ben = clones
+    ana.apply("-t", "a")
+    (journal,) = ana.machines.rglob("journal-*")
+    saved = journal.rename(ana.machines / "saved")
+    journal.mkdir()
+    ana.commit("two")
+    assert ana.apply("-t", "a").count("cannot write the tracking files") == 1
+    journal.rmdir()
+    saved.rename(journal)
+    output = ben.run("changes", "--refresh", "-t", "a")
+    assert "a: the journal has no entry for run" in output
+    assert "complete" not in output
 
 
 @pytest.mark.tier("full")
