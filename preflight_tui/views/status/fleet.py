@@ -104,7 +104,7 @@ _CAUSES = {
     Cause.ADDRESS: "{playbook} last ran with another address or login",
     Cause.OVERWRITTEN: "{task} may have been undone by {detail}",
     Cause.UNVERIFIED: "{playbook} needs a check after its last run",
-    Cause.UNCHECKED: "{playbook} has tasks that never ran here",
+    Cause.UNCHECKED: "{playbook} has tasks that never ran from here",
     Cause.RESTART: "a reboot is pending",
 }
 # Words of the filter besides the states. Each tests one fact, whatever the target's state is.

@@ -82,7 +82,7 @@ def test_exit_codes_for_unchecked_pending_and_in_order(site):
     site.playbook(CONFIG, vars=VARIABLES, targets=["here"])
     output = site.run("status", "--exit-code", code=1)
     assert "1 to check" in output
-    assert "site.yml has tasks that never ran here" in output
+    assert "site.yml has tasks that never ran from here" in output
     site.run("check", "site.yml")
     site.run("status", "--exit-code", code=4)
     site.apply()

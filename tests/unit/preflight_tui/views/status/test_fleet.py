@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from preflight.events import (
     Counts,
+    LastChange,
     RolloutChanged,
     RolloutPlan,
     RunStarted,
@@ -106,6 +107,12 @@ def test_an_offline_target_is_not_said_to_be_seen_just_now():
 def test_in_order_has_its_age_after_a_run_that_was_cut_short(outcome, at, reason):
     status = replace(FINE, history=TargetHistory([Result(at, "2", "check", "site.yml", outcome)]))
     assert (state_of(status), fleet.reason_for(status, NOW)) == ("in_order", reason)
+
+
+def test_a_machine_that_tells_of_an_apply_is_not_said_to_have_had_none():
+    sighting = replace(UP, last_change=LastChange(at=TODAY))
+    status = replace(FINE, assessment=Assessment(), sighting=sighting)
+    assert fleet.reason_for(status, NOW) == "not checked from this checkout yet"
 
 
 def test_the_totals_count_each_target_once_for_each_answer():
