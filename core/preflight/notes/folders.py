@@ -183,11 +183,11 @@ async def read_folder_note(target: Target, folder: str) -> FolderNote:
 def merge_texts(older: str, newer: str) -> str:
     """Join the notes that two accounts have kept separately, so that no file loses its owner."""
     old, new = _decode(older), _decode(newer)
-    owners = defaultdict[int, "dict[str, None]"](dict)
+    owners = defaultdict[int, dict[str, None]](dict)
     for group in (*old.groups, *new.groups):
         for key in group.files:
             owners[key] |= dict.fromkeys(group.checkouts)
-    files = defaultdict[tuple[str, ...], "list[int]"](list)
+    files = defaultdict[tuple[str, ...], list[int]](list)
     for key, checkouts in owners.items():
         files[(*checkouts,)[-_CHECKOUTS:]].append(key)
     histories = old.histories | new.histories

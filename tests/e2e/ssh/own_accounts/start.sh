@@ -9,7 +9,9 @@ health:
   - name: Plays
     shell: {script: '! grep -q bad /etc/player-volume'}
 END
-echo '{become: true, tasks: [{file: {dest: /etc/hostname, content: "{{ target.name }}\n"}}]}' >name.yml
+cat >name.yml <<'END'
+{become: true, tasks: [{file: {dest: /etc/hostname, content: "{{ target.name }}\n"}}]}
+END
 commit 'Add the player'
 for name in ana bob; do git clone --quiet . ~/"$name"; done
 
