@@ -38,6 +38,7 @@ _ENTER = r"""
 set -e
 mkdir -p /run/sshd
 mount --bind "$1/etc" /etc
+[ ! -d "$1/var-lib" ] || mount --bind "$1/var-lib" /var/lib
 exec "$2" -D -e -f "$3"
 """
 
@@ -136,18 +137,39 @@ class Sshd:
 
     def cut(self) -> None:
         """Kill every connection on the server's side, but keep listening."""
-        for entry in Path("/proc").iterdir():
-            if entry.name.isdigit() and int(entry.name) > 1 and self._is_connection(entry):
-                with suppress(ProcessLookupError):
-                    os.kill(int(entry.name), signal.SIGKILL)
+        self.signal_connections(signal.SIGKILL)
 
-    def _is_connection(self, entry: Path) -> bool:
+    def signal_connections(self, number: int, account: str = "") -> None:
+        """Signal the server's processes for the connections of one account, or of all."""
+        for entry in Path("/proc").iterdir():
+            if entry.name.isdigit() and int(entry.name) > 1 and self._is_connection(entry, account):
+                with suppress(ProcessLookupError):
+                    os.kill(int(entry.name), number)
+
+    def power_off(self) -> None:
+        """End all processes of an isolated server, and keep its files."""
+        init = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text()
+        os.kill(int(init), signal.SIGKILL)  # unshare exits once the namespace is empty
+        self.process.wait(TIMEOUT_S)
+        self._pid_namespace = ""
+
+    def power_on(self) -> None:
+        """Start again. If the server's folder now has ``var-lib``, that becomes ``/var/lib``."""
+        log = self.folder / "sshd.log"
+        with log.open("wb") as out:
+            self.process = subprocess.Popen(
+                self.process.args, stdin=subprocess.DEVNULL, stdout=out, stderr=out
+            )
+        assert _wait_listening(self.process, self.port, log), log.read_text()
+
+    def _is_connection(self, entry: Path, account: str) -> bool:
         try:
             command = (entry / "cmdline").read_bytes()
             ours = self.isolated and os.readlink(entry / "ns/pid") == self._namespace()
         except OSError:
             return False
-        return ours and command.startswith(b"sshd: ") and b"[listener]" not in command
+        is_of_account = command.startswith(f"sshd: {account}".encode())
+        return ours and is_of_account and b"[listener]" not in command
 
     def _namespace(self) -> str:
         if not self._pid_namespace:
