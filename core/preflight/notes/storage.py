@@ -343,10 +343,17 @@ async def read_file(target: Target, name: str) -> str:
 
 
 async def are_as_at_login(target: Target, change_prefix: str) -> bool:
-    """Return whether a POSIX target still answers, and has just the notes that its login found."""
+    """Return whether a target still answers, and has just the notes that its login found."""
     account = target.account
+    at_login = {*account.change_notes, account.note, ""}
     with suppress(PreflightError, TimeoutError):
         async with asyncio.timeout(_TIMEOUT_S):
+            if target.info.runtime_kind == "windows-powershell":
+                names = {"notes": change_prefix, "note": target.note_file.removesuffix(".json")}
+                listing = await _call_script(target, "list", names)
+                if account.sharing is not None:
+                    return {*values_of("shared", listing)} == {*account.shared_notes}
+                return {*values_of("own", listing), ""} == at_login
             if reads_shared(account):
                 return await list_shared(target, change_prefix) == account.shared_notes
             files = f'"$d"/{change_prefix}*.json "$d"/{target.note_file}'
@@ -355,7 +362,6 @@ async def are_as_at_login(target: Target, change_prefix: str) -> bool:
                 is_own = f'[ ! -d "$f" ] || [ "${{f##*-}}" = {account.uid} ]'
                 script += f"; for f in {SHARED_TOP}/account-*; do {is_own} || exit; done"
             result = await target.exec(script, short=True, keep_bytes=_MAX_BYTES)
-            at_login = {*account.change_notes, account.note, ""}
             return result.exit_code == 0 and {*result.text.splitlines(), ""} == at_login
     return False
 

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from preflight.notes.changes import file_prefix
-from preflight.notes.storage import Due, Note, decode_note, read_file, write_file
+from preflight.notes.storage import Due, Note, are_as_at_login, decode_note, read_file, write_file
 from tests.support.journals import assert_journal_is_bounded
 from tests.support.windows.machine import Machine
 from tests.support.windows.targets import TRANSPORTS, open_target, shares_powershell
@@ -33,6 +33,10 @@ async def test_a_login_brings_the_change_notes_of_its_own_target(tmp_path, trans
         assert sorted(filter(None, target.account.change_notes)) == ["a", "b"]
         assert target.account.identity_note == "lobby"
         assert target.account.note == "né"
+
+        assert await are_as_at_login(target, file_prefix(target.name))
+        assert await write_file(target, f"{file_prefix(target.name)}new.json", b"new\n")
+        assert not await are_as_at_login(target, file_prefix(target.name))
 
 
 async def test_a_journal_is_bounded(target):
