@@ -10,10 +10,12 @@ import asyncio
 from collections.abc import AsyncGenerator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
+from msgspec.structs import replace
+
 from preflight.errors import PreflightError, TargetError
 from preflight.events import Diagnostic
 from preflight.interfaces.logins import without_logins
-from preflight.interfaces.target import Target
+from preflight.interfaces.target import NO_SHELL, Target
 from preflight.notes.changes import ChangeNote, decode_change_note, file_prefix
 from preflight.notes.storage import are_as_at_login
 from preflight.plan.planner import TargetPlan
@@ -49,8 +51,8 @@ class OpenLogins:
             return None
         target, _ = self._open[name]
         with without_logins():
-            is_posix = target.info.runtime_kind == "posix-shell"
-            if is_posix and await are_as_at_login(target, file_prefix(name)):
+            has_files = target.info.runtime_kind != NO_SHELL
+            if has_files and await are_as_at_login(target, file_prefix(name)):
                 return target
         await self._close(name)
         return None
@@ -72,7 +74,7 @@ class OpenLogins:
         from preflight.run.target.sharing import share_notes
 
         if plan := self._plans.get(target.name):
-            await share_notes(target, plan, self._context)
+            await share_notes(target, plan, replace(self._context, dry_run=True))  # it only reads
         elif any(task.become is not None for each in self._plans.values() for task in each.tasks):
             with suppress(TargetError):
                 await read_shared(target)
