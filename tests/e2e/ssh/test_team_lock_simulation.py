@@ -243,7 +243,7 @@ class Simulation:
 def test_one_apply_at_a_time_changes_a_machine(servers, folder, seed):
     with PersonalTeam(folder, servers.isolated(), NAMES) as team:
         simulation = Simulation(team, seed)
-        episodes = EPISODES if seed else ("kill", "stall", "late")
+        episodes = EPISODES if seed else ("kill", "cut", "late")
         for episode in simulation.random.sample(episodes, len(episodes)):
             simulation.run(episode)
         simulation.check_journal()
