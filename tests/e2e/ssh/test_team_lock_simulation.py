@@ -54,6 +54,11 @@ class Apply:
     def is_ok_on(self, name):
         return self.end_on(name).get("status") == "ok"
 
+    def outcome_on(self, name):
+        events = [*self.events(name, "task_finished", status="failed"), self.end_on(name)]
+        keys = "name", "status", "reason", "message", "error"
+        return [event[key] for event in events for key in keys if key in event]
+
     def may_have_mixed(self, name, after):
         """Return whether it has left a change unfinished, later than the Unix time ``after``."""
         if self.killed_at:
@@ -198,16 +203,12 @@ class Simulation:
         applies = self.applies[earlier:]
         for apply in applies:
             code = apply.command.finish()
-            print(" ", apply.id, code, *(self.describe(apply.end_on(name)) for name in NAMES))
+            print(" ", apply.id, code, *map(apply.outcome_on, NAMES))
             assert code in (0, 1) or apply.killed_at, apply.command.stderr()
         for name in NAMES:
             self.check_content(name, applies, before[name])
             self.check_failures(name, applies)
             assert self.team.history(name) == sorted(self.team.history(name))
-
-    @staticmethod
-    def describe(end):
-        return [end[key] for key in ("status", "reason", "warning", "message") if key in end]
 
     def check_content(self, name, applies, before):
         succeeded = [apply for apply in applies if apply.is_ok_on(name)]
