@@ -7,10 +7,10 @@ on it. Whoever opens a folder removes those next to it that nobody uses any more
 
 from __future__ import annotations
 
+import fcntl
 import hashlib
 import os
 import shutil
-import sys
 import tempfile
 from collections.abc import Generator
 from contextlib import contextmanager, suppress
@@ -18,10 +18,6 @@ from functools import cache
 from pathlib import Path
 
 from preflight_sdk import Context, Handle
-
-assert sys.platform != "win32"
-
-import fcntl  # noqa: E402
 
 MAX_PROCESSES = 10
 """How many targets of a run may have an ``ansible-playbook``, each of which needs about 120 MB."""

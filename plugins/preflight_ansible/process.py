@@ -11,7 +11,6 @@ import os
 import selectors
 import socket
 import subprocess
-import sys
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -19,8 +18,6 @@ from typing import Any, NamedTuple
 
 from preflight_ansible.process_tree import kill_tree
 from preflight_sdk import Context
-
-assert sys.platform != "win32"
 
 _POLL_S = 0.1
 _KEPT_BYTES = 1 << 16

@@ -11,8 +11,6 @@ import subprocess
 import sys
 from contextlib import suppress
 
-assert sys.platform != "win32"
-
 
 def kill_tree(root: int) -> None:
     """Kill ``root``, which must be a child that has not been waited for, and its descendants."""

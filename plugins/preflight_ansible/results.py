@@ -72,8 +72,8 @@ def changes_of(task: str, result: Result) -> Iterator[Change]:
     for part in parts_of(result):
         if not part.get("changed"):
             continue
-        diffs = part.get("diff") or []
-        diffs = cast("list[Result]", diffs if isinstance(diffs, list) else [diffs])
+        reported: object = part.get("diff") or []
+        diffs = cast("list[Result]", reported if isinstance(reported, list) else [reported])
         # Only the old side's header is a path on the target. The other may be a temporary file.
         header = next((diff["before_header"] for diff in diffs if "before_header" in diff), "")
         subject = part.get("dest") or part.get("path") or header or part.get("label")
