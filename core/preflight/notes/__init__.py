@@ -15,6 +15,8 @@ cannot, for example in a fresh CI checkout or after a colleague's apply. There a
   see ``paths.py``.
 - The *identity note* says which host of the inventory the machine is: see ``identity.py``.
 
+The files of a machine's *lock* are in the same folders: see ``lock.py``.
+
 The terms for rollouts:
 
 - A *soak* is the time for which a changed target must stay healthy before the rollout continues.

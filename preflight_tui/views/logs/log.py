@@ -52,8 +52,7 @@ from preflight_tui.views.tasks.grid import Cell, Grid
 from preflight_tui.views.text.cells import aligned
 from preflight_tui.views.text.clock import format_duration
 from preflight_tui.views.text.console_advice import event_for_console
-from preflight_tui.views.text.locks import describe_lock
-from preflight_tui.views.text.reasons import explain
+from preflight_tui.views.text.reasons import describe_lock, explain
 from preflight_tui.views.text.sanitize import (
     count_lines,
     one_line,

@@ -34,8 +34,7 @@ from preflight.events import (
 )
 from preflight_tui.views.tasks.states import NEEDS_ATTENTION, OPEN, RUNNING, State
 from preflight_tui.views.text.clock import parse_timestamp
-from preflight_tui.views.text.locks import describe_lock
-from preflight_tui.views.text.reasons import explain
+from preflight_tui.views.text.reasons import describe_lock, explain
 from preflight_tui.views.text.sanitize import one_line, plain, plain_output
 
 _FINAL_STATES: dict[Status, State] = {

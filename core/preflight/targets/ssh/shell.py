@@ -250,14 +250,12 @@ class RemoteShell:
 
     async def connection_process(self) -> ConnectionProcess | None:
         """Return the process of the control shell, which is replaced if it has ended."""
-        if self._control is not None and not (self._connections.is_open and self._control.is_alive):
+        control = self._control
+        if control is not None and not (self._connections.is_open and control.is_alive):
             async with self._lock:
                 await self._ensure_open()
-                if self._control is not None and not self._control.is_alive:
-                    await self._drop_control()
-                    await self._open_control()
-                    if self._control is not None and await self._control.wait_ready():
-                        self._control.send(f"W {self.pid}")
+                if self._control is control and not control.is_alive:
+                    await self._replace_control()
         return self._control.process if self._control is not None else None
 
     async def run(
@@ -560,6 +558,12 @@ class RemoteShell:
         with suppress(PreflightError):  # commands can run without it
             main = await self._connections.main()
             await self._connections.with_free_channel(open_on)
+
+    async def _replace_control(self) -> None:
+        await self._drop_control()
+        await self._open_control()
+        if self._control is not None and await self._control.wait_ready():
+            self._control.send(f"W {self.pid}")
 
     async def _drop_control(self) -> None:
         control, self._control = self._control, None

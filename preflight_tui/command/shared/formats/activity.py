@@ -24,7 +24,7 @@ from preflight.events import (
     TransferProgress,
     WaveChanged,
 )
-from preflight_tui.views.text.locks import describe_lock
+from preflight_tui.views.text.reasons import describe_lock
 from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import first_few
 

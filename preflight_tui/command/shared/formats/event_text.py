@@ -87,9 +87,8 @@ from preflight_tui.views.results.warnings import RunWarning, Warnings, folded
 from preflight_tui.views.rollout.waves import is_not_set_up, list_names
 from preflight_tui.views.text.clock import format_duration, time_of_day
 from preflight_tui.views.text.command_line import Invocation
-from preflight_tui.views.text.locks import describe_lock
 from preflight_tui.views.text.parts import Parts
-from preflight_tui.views.text.reasons import explain
+from preflight_tui.views.text.reasons import describe_lock, explain
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.text.wording import pluralize
 
