@@ -19,7 +19,7 @@ import psutil
 import pytest
 import yaml
 
-from tests.support.command import RunningCommand, environment, preflight
+from tests.support.command import RunningCommand, environment
 from tests.support.example import store_secrets
 from tests.support.sshd import PASSWORD, Sshd
 from tests.support.waiting import wait_until
@@ -126,11 +126,13 @@ class AnsibleSite:
 
     def run(self, *args: str, code: int = 0) -> str:
         """Run a command, assert its exit code, and return its output."""
-        outcome = preflight(self.folder, *args, env=environment(self.folder, **self.env))
-        lines = (outcome.out + outcome.err).splitlines()
+        # Ansible is bound by the processor, so load stretches it beyond a command's usual limit.
+        with RunningCommand(self.folder, args, env=self.env) as running:
+            outcome = running.end()
+        lines = f"{outcome.out}\n{outcome.err}".splitlines()
         told = [line for line in lines if not line.startswith(('{"type":"wire', '{"type":"plugin'))]
         assert outcome.code == code, "\n".join(told)
-        return outcome.out + outcome.err
+        return f"{outcome.out}\n{outcome.err}"
 
     def results(self, command: str = "apply", *flags: str, code: int = 0) -> list[dict]:
         """Run the playbook, and return the events of its finished tasks."""

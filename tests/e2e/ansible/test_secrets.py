@@ -51,7 +51,8 @@ def test_private_values_reach_the_machine_and_nothing_else(site, command):
     if command == "apply":
         made = {"all": f"{SECRET} {INLINE} {IN_FILE}", "raw": f"{NO_LOG}\n", "copy": NO_LOG}
         assert site.made() == made
-    assert "  ****** ****** ******" in site.lines()
+    # The newest Ansible redacts Vault values by itself.
+    assert {"  ****** ****** ******", "  ****** $REDACTED$ $REDACTED$"} & set(site.lines())
     assert leaks(str(site.events).encode()) == []
     assert "run_command" in trace.read_text()
     assert files_with_leaks(site.folder, site.temporary) == {}
