@@ -1,0 +1,2 @@
+- name: Restart nginx
+  ansible.builtin.sysvinit: {name: nginx, state: restarted}

@@ -1,0 +1,1 @@
+pages_group: www-data
