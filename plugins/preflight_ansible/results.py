@@ -49,6 +49,8 @@ def cause_of(result: Result) -> str:
         message = f"{message} ({result['assertion']} is false)"
     elif not message and "attempts" in result:
         message = f"its until is still false after {result['attempts']} attempts"
+    elif (root_cause := result.get("root_cause", "")) not in message:
+        message = f"{message.rstrip('.')}: {root_cause}" if message else root_cause
     lines = message.strip().splitlines() or ["Ansible gives no cause"]
     return "\n".join([*lines[:_MAX_LINES], *(line for line in printed if line not in message)])
 

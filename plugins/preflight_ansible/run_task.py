@@ -89,7 +89,7 @@ def _names(tasks: list[Task]) -> str:
 def _data(job: Job, bridge: Bridge) -> dict[str, object]:
     """Return a single module's result, for ``register``."""
     data = dict(bridge.report.last_result) if job.params.module else {}
-    for name in ("diff", "items", "exception"):
+    for name in ("diff", "items", "exception", "root_cause"):
         data.pop(name, None)
     while len(json.dumps(data)) > _MAX_DATA_BYTES:
         largest = max(data, key=lambda name: len(json.dumps(data[name])))

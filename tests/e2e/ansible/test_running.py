@@ -262,3 +262,10 @@ def test_a_machine_without_python_is_named_as_the_cause(site, servers):
     site.env["ANSIBLE_PYTHON_INTERPRETER"] = f"{programs}/python3"
     site.task(module="ping")
     assert "ping: the machine has no Python" in site.results(code=1)[0]["error"]
+
+
+@full
+def test_a_failure_has_the_cause_that_the_message_of_the_module_leaves_out(site):
+    site.role({"command": "no-such-program"})
+    first_line = site.results(code=1)[0]["error"].splitlines()[0]
+    assert first_line.endswith("No such file or directory: b'no-such-program'")

@@ -59,7 +59,10 @@ class CallbackModule(CallbackBase):
     def _report(self, status: str, result: Any) -> None:
         action = _part(result, "task").action.rpartition(".")[2]
         is_whole = action == "debug" or bool(preflight_hooks.job["module"])
-        ask("result", status=status, result=self._members(_part(result, "result"), is_whole))
+        members = self._members(_part(result, "result"), is_whole)
+        if root_cause := _root_cause(getattr(result, "exception", None)):
+            members["root_cause"] = root_cause
+        ask("result", status=status, result=members)
 
     def _members(self, result: Mapping[str, Any], is_whole: bool) -> dict[str, object]:
         members = {
@@ -74,6 +77,14 @@ class CallbackModule(CallbackBase):
                 for item in items
             ]
         return members
+
+
+def _root_cause(exception: object) -> str:
+    """Return the first error of a chain. Since 2.19, a module's ``msg`` may leave that out."""
+    event = getattr(exception, "event", None)
+    while (chain := getattr(event, "chain", None)) and chain.follow:
+        event = chain.event
+    return getattr(event, "msg", "")
 
 
 def _is_item(value: object) -> bool:
