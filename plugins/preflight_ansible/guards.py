@@ -18,6 +18,9 @@ _READING_ACTIONS = frozenset(
     | {"wait_for", "wait_for_connection"}
 )
 
+REPEATABLE_ACTIONS = ("assert", "debug", "fail")
+"""These may have ``run_once``, unless they register a result that all machines should share."""
+
 
 @dataclass(frozen=True)
 class Step:
@@ -30,6 +33,7 @@ class Step:
     has_other_address: bool
     remote_user: str
     run_once: bool
+    registers: bool
     is_async: bool
     check_mode: bool
     never_changes: bool
@@ -53,7 +57,7 @@ def refusal_of_step(step: Step, target: str, login: str) -> str:
     """Return why a step must not run, or an empty string."""
     if step.host != target:  # the limit has also matched a group with the target's name
         return refusals.group_named_like_target(target)
-    if step.run_once:
+    if step.run_once and (step.registers or step.short_action not in REPEATABLE_ACTIONS):
         return refusals.RUN_ONCE
     if step.short_action == "synchronize":
         return refusals.SYNCHRONIZE

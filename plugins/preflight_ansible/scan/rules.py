@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from preflight_ansible import refusals
-from preflight_ansible.guards import refusal_of_play
+from preflight_ansible.guards import REPEATABLE_ACTIONS, refusal_of_play
 from preflight_ansible.scan.content import Map, Place, is_true, literal, maps_in
 from preflight_ansible.scan.hosts import is_selected, pattern_of
 from preflight_ansible.scan.inventory import InventoryFiles
@@ -37,7 +37,7 @@ def judge_modules(walk: Walk) -> Iterator[Finding]:
     for step in walk.certain_tasks:
         task = step.entry
         run_once, place = _inherited(step, "run_once")
-        if is_true(run_once):
+        if is_true(run_once) and ("register" in task or not action(task, *REPEATABLE_ACTIONS)):
             yield Finding(refusals.RUN_ONCE, *place)
         if found := action(task, "synchronize", "ansible.posix.synchronize"):
             yield Finding(refusals.SYNCHRONIZE, *task.place(found[0]))

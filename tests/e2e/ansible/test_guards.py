@@ -18,6 +18,7 @@ REFUSED = {
     "delegate_to": ({**ACT, "delegate_to": "cms"}, refusals.delegation("cms")),
     "run_once": ({**ACT, "run_once": True}, refusals.RUN_ONCE),
     "local run_once": ({**ACT, "run_once": True, "delegate_to": "localhost"}, refusals.RUN_ONCE),
+    "shared result": ({"debug": {}, "run_once": True, "register": "pin"}, refusals.RUN_ONCE),
     "remote_user": ({**ACT, "remote_user": "plain"}, refusals.remote_user("plain", "free")),
     "ansible_host": ({**ACT, "vars": {"ansible_host": "localhost"}}, refusals.OTHER_ADDRESS),
     "connection": ({**ACT, "connection": "other"}, refusals.other_connection("other")),
@@ -46,7 +47,8 @@ def test_what_is_near_to_a_refusal_still_runs(site):
     never = [
         {**task, "when": False} for case, (task, _) in REFUSED.items() if case != "synchronize"
     ]
-    site.hidden_role(*never, {"pause": {"seconds": 1}}, {**AFTER, "remote_user": "free"})
+    once = {"assert": {"that": "true"}, "run_once": True}
+    site.hidden_role(*never, once, {"pause": {"seconds": 1}}, {**AFTER, "remote_user": "free"})
     site.results()
     assert site.made() == {"after": "\n"}
 

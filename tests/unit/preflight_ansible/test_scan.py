@@ -74,6 +74,7 @@ def project(root, monkeypatch):
 
 REFUSED = {
     "run_once": ({MAIN: "- ping:\n  run_once: yes"}, f"{MAIN}:2: run_once"),
+    "shared result": ({MAIN: "- {debug: , run_once: true, register: a}"}, f"{MAIN}:1: run_once"),
     "from a block": ({MAIN: "- run_once: true\n  block: [ping: , ping: ]"}, f"{MAIN}:1: run_once"),
     "always": ({MAIN: f"- block: []\n  always:\n  {ONCE}"}, f"{MAIN}:3: run_once"),
     "delegation": ({MAIN: "- {ping: , delegate_to: db}"}, f"{MAIN}:1: delegate_to db"),
@@ -169,6 +170,7 @@ ALLOWED = {
     "rescue": {MAIN: f"- block: []\n  rescue:\n  {ONCE}"},
     "after the end": {MAIN: f"- {{meta: end_host, when: a}}\n{ONCE}"},
     "unused handler": {"roles/web/handlers/main.yml": "- {name: a, ping: , run_once: true}"},
+    "run_once for a test": {MAIN: "- {ansible.builtin.assert: {that: a}, run_once: true}"},
     "run_once overridden": {MAIN: "- {run_once: true, block: [{ping: , run_once: false}]}"},
     "localhost": {MAIN: "- {ping: , delegate_to: localhost, remote_user: me}"},
     "the machine itself": {MAIN: "- {ping: , delegate_to: lobby}"},

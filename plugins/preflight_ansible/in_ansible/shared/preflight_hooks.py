@@ -138,6 +138,7 @@ def _describe_step(action: Any, task_vars: Mapping[str, Any]) -> dict[str, objec
         "has_other_address": not task.delegate_to and preflight_variables.is_redirected(task_vars),
         "remote_user": action._play_context.remote_user or "",
         "run_once": bool(task.run_once),
+        "registers": bool(task.register),
         "is_async": bool(task.async_val),
         "check_mode": bool(task.check_mode),
         "never_changes": [str(it).lower() for it in task.changed_when] in (["false"], ["no"]),

@@ -1,3 +1,6 @@
+- import_tasks: inputs.yml
+  run_once: true
+  delegate_to: localhost
 - name: Settings
   become: true
   template: {src: site.conf.j2, dest: /etc/site.conf, mode: "0644"}
