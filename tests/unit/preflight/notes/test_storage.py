@@ -20,4 +20,5 @@ async def test_notes_never_use_the_become_of_their_tasks(tmp_path, monkeypatch):
     assert (await site.run()).code == 0
     assert any(for_tasks)
     assert set(for_notes) == {None}
-    assert len(list((tmp_path / "state").rglob("notes/*.json"))) == 2
+    names = sorted(path.name for path in (tmp_path / "state").rglob("notes/*.json"))
+    assert (len(names), sum(name.startswith("lock-") for name in names)) == (3, 1)
