@@ -98,6 +98,8 @@ class Bridge:
                 report.finish(**fields)
             case "variable_read":
                 self._refuse(self._refusal_of_variable(**fields))
+            case "other_variable_read":
+                self._refuse(refusals.variable_of_other_host(**fields))
             case "fact_read" if fields["host"] not in (job.target.name, *refusals.CONTROLLER_NAMES):
                 self._refuse(refusals.facts_of_other_host(fields["name"]))
             case "end":

@@ -112,12 +112,11 @@ def variable_not_passed(variable: str) -> str:
     return f"Ansible would not get the value of {variable} from preflight: {_pass_it(variable)}"
 
 
-def members_unknown(group: str) -> str:
-    """Return the message for a template that lists a group of preflight's own inventory."""
+def variable_of_other_host(name: str, host: str) -> str:
+    """Return the message for a variable in ``hostvars`` that only preflight knows."""
     return (
-        f"groups['{group}'] would have only one machine, because Ansible cannot read preflight's "
-        "own inventory: use an Ansible inventory, or read the members from a variable that you "
-        f"pass, as in `vars: {{members: \"{{{{ groups['{group}'] }}}}\"}}`"
+        f"Ansible does not get the value of {name} that preflight has for {host}: read it from a "
+        f"variable that you pass, as in `vars: {{other: \"{{{{ hostvars['{host}'].{name} }}}}\"}}`"
     )
 
 

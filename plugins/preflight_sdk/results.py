@@ -308,15 +308,21 @@ class Inventory(_Value):
     ``login`` is the account that logs in, and is empty in ``validate`` if the inventory has none.
     ``ansible_paths`` has the project's inventory if that is Ansible's. ``variables`` has the names
     of the variables for which the target gets another value from preflight than from Ansible.
+
+    ``addresses``, ``members`` and ``variable_hosts`` describe the whole inventory: the address of
+    each host, the hosts of each group, and the hosts that have each such variable, or ``all``.
     """
 
     __slots__ = (
         "address",
+        "addresses",
         "ansible_paths",
         "groups",
         "login",
+        "members",
         "name",
         "playbook_folder",
+        "variable_hosts",
         "variables",
     )
 
@@ -330,6 +336,9 @@ class Inventory(_Value):
         ansible_paths: Iterable[str] = (),
         playbook_folder: str = "",
         variables: Iterable[str] = (),
+        addresses: Mapping[str, str] | None = None,
+        members: Mapping[str, Iterable[str]] | None = None,
+        variable_hosts: Mapping[str, Iterable[str]] | None = None,
     ) -> None:
         self.name = name
         self.address = address
@@ -338,18 +347,38 @@ class Inventory(_Value):
         self.ansible_paths = _texts(ansible_paths)
         self.playbook_folder = playbook_folder
         self.variables = _texts(variables)
+        self.addresses = dict(addresses or {})
+        self.members = {group: _texts(hosts) for group, hosts in (members or {}).items()}
+        self.variable_hosts = {
+            name: _texts(hosts) for name, hosts in (variable_hosts or {}).items()
+        }
+
+    def __hash__(self) -> int:
+        return hash(self.name)  # the maps have no hash
 
     @classmethod
     def from_wire(cls, wire: dict[str, object]) -> Inventory:
         """Parse ``inventory`` from a call. Missing or invalid fields are empty."""
         names = ("name", "address", "login", "playbook_folder")
         fields = {name: text for name in names if isinstance(text := wire.get(name), str)}
+        addresses = _object_in(wire.get("addresses"))
         return cls(
             groups=strings_in(wire.get("groups")),
             ansible_paths=strings_in(wire.get("ansible_paths")),
             variables=strings_in(wire.get("variables")),
+            addresses={host: text for host, text in addresses.items() if isinstance(text, str)},
+            members=_lists_in(wire.get("members")),
+            variable_hosts=_lists_in(wire.get("variable_hosts")),
             **fields,
         )
+
+
+def _object_in(value: object) -> dict[str, object]:
+    return value if isinstance(value, dict) else {}  # pyright: ignore[reportUnknownVariableType]  # JSON has only such objects
+
+
+def _lists_in(value: object) -> dict[str, Iterable[str]]:
+    return {name: strings_in(member) for name, member in _object_in(value).items()}
 
 
 class TargetInfo(_Value):

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import msgspec
 
-from preflight.engine.plugin_inventory import inventory_data
+from preflight.engine.plugin_inventory import PluginInventory
 from preflight.errors import PluginError, Problem
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plan.offline import OfflineRenderer
@@ -107,6 +107,7 @@ def _questions(
     params_schema = None
     with suppress(InvalidSchemaError):  # the run warns of it
         params_schema = Schema(handshake.params_schema or {})
+    inventory = PluginInventory(prepared.project, playbook.path)
     for plan in prepared.plans:
         tasks = {task.key: task for task in plan.selected_tasks if task.module == plugin.name}
         if not tasks:
@@ -119,7 +120,7 @@ def _questions(
         )
         common: dict[str, object] = {"config": config}
         if handshake.has(INVENTORY):
-            common["inventory"] = inventory_data(prepared.project, playbook.path, plan)
+            common["inventory"] = inventory.of(plan)
         for task in tasks.values():
             lookup = SourceLookup(task.folders(playbook.path), start)
             items = renderer.for_each(task)

@@ -202,10 +202,10 @@ def inventories(prepared: Prepared) -> dict[str, InventoryData]:
     plans = [plan for plan in prepared.plans if "plugin" in plan.modules.values()]
     if not plans:
         return {}
-    from preflight.engine.plugin_inventory import inventory_data  # most runs have no plugin
+    from preflight.engine.plugin_inventory import PluginInventory  # most runs have no plugin
 
-    project, playbook = prepared.project, prepared.playbook.path
-    return {plan.host.name: inventory_data(project, playbook, plan) for plan in plans}
+    inventory = PluginInventory(prepared.project, prepared.playbook.path)
+    return {plan.host.name: inventory.of(plan) for plan in plans}
 
 
 def plugin_digests(prepared: Prepared) -> dict[str, str]:

@@ -59,6 +59,9 @@ class InventoryData(msgspec.Struct, frozen=True, kw_only=True):
     ansible_paths: list[str] = []
     playbook_folder: str = ""
     variables: list[str] = []
+    addresses: dict[str, str] = {}
+    members: dict[str, list[str]] = {}
+    variable_hosts: dict[str, list[str]] = {}
 
 
 class PluginProcess:

@@ -23,9 +23,9 @@ _JINJA = jinja2.Environment(extensions=["jinja2.ext.do", "jinja2.ext.loopcontrol
 
 
 class Read(NamedTuple):
-    """A variable, another template file, the members of a group, or a fact from ``hostvars``."""
+    """A variable, another template file, or a fact from ``hostvars``."""
 
-    kind: Literal["variable", "file", "members", "fact"]
+    kind: Literal["variable", "file", "fact"]
     name: str
     line: int
     host: str = ""  # whose fact it is
@@ -53,8 +53,6 @@ def _reads(node: nodes.Node, loops: dict[str, str]) -> Iterator[Read]:
         yield Read("variable", node.name, node.lineno)
     if name := _template_name(node):
         yield Read("file", name, node.lineno)
-    if group := _key_of(node, "groups"):
-        yield Read("members", group, node.lineno)
     if fact := _fact_read(node, loops):
         yield fact
     for child in _always_evaluated(node):
@@ -80,8 +78,6 @@ def _always_evaluated(node: nodes.Node) -> Iterator[nodes.Node]:
             yield node.iter
         case nodes.Macro():
             pass
-        case nodes.Operand(op="in" | "notin") if _key_of(node.expr, "groups"):
-            pass  # `inventory_hostname in groups.web` needs no other member
         case nodes.Filter(name="default" | "d", node=nodes.Node() as value):
             yield value
         case _:

@@ -1,7 +1,7 @@
 """Refuse a template that would get a wrong value on a machine.
 
 That is a variable which preflight sets and the task does not pass, the literal text
-``secret:NAME``, a fact of another machine, or a group whose other members Ansible does not know.
+``secret:NAME``, or a fact of another machine.
 """
 
 from __future__ import annotations
@@ -33,7 +33,6 @@ class VariableJudge:
     _judged: set[str] = field(default_factory=set[str])
 
     def judge(self, reads: Iterable[PlacedRead]) -> Iterator[Finding]:
-        incomplete_groups = () if self.machine.ansible_paths else self.groups_of_others
         for placed in reads:
             read, place = placed.read, placed.place
             if read.kind == "variable" and read.name not in self._judged:
@@ -43,8 +42,6 @@ class VariableJudge:
                 is_other_host = read.host not in ("", self.machine.name, *refusals.CONTROLLER_NAMES)
                 if is_other_host or read.group in self.groups_of_others:
                     yield Finding(refusals.facts_of_other_host(read.name), *place)
-            elif read.kind == "members" and read.name in incomplete_groups:
-                yield Finding(refusals.members_unknown(read.name), *place)
 
     def _judge_variable(self, placed: PlacedRead) -> Iterator[Finding]:
         walk, name = self.walk, placed.read.name

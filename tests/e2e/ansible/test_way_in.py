@@ -87,21 +87,6 @@ def test_review_is_refused_after_an_edit_of_a_dependency(site):
 
 
 @pytest.mark.tier("full")
-def test_advice_for_the_members_of_a_group_works(site):
-    site.machines("lobby", "cafe", groups=["web"])
-    site.config["inventory"]["groups"] = {"web": {}}
-    site.write("preflight.yml", site.config)
-    task = "- raw: echo {{ groups.web | join(',') }} >THERE/{{ inventory_hostname }}"
-    site.write("setup.yml", task)
-    site.task(tasks="setup.yml")
-    fix = offered(site, "site.yml")
-    site.write("setup.yml", task.replace("groups.web", "members"))
-    site.write("site.yml", f"tasks: [{{module: ansible, params: {{tasks: setup.yml, {fix}}}}}]")
-    site.run("apply", "site.yml")
-    assert site.made() == {"lobby": "lobby,cafe\n", "cafe": "lobby,cafe\n"}
-
-
-@pytest.mark.tier("full")
 def test_example_of_the_reference_registers_a_result(site):
     (example,) = (it for it in blocks("docs/reference/ansible-plugin.md", "yaml") if "logs" in it)
     site.write("site.yml", "tasks:\n" + example.replace("/var/log/player", "THERE"))

@@ -234,16 +234,6 @@ def test_facts_of_a_group_are_refused_once_it_has_another_member(project, templa
     assert "of another machine is unknown" in error
 
 
-@pytest.mark.parametrize(
-    ("expression", "is_refused"),
-    [("groups.web | join", True), ("inventory_hostname in groups.web", False)],
-)
-def test_members_of_a_group_need_an_ansible_inventory(project, expression, is_refused):
-    project.write({MAIN: f"- debug: msg={{{{ {expression} }}}}"})
-    assert project.errors() == []
-    assert bool(project.errors(name="cafe")) == is_refused
-
-
 def test_each_machine_is_judged_by_its_own_plays(project):
     project.write({"play.yml": "- {hosts: db, roles: [web]}", MAIN: ONCE})
     assert project.errors() == []

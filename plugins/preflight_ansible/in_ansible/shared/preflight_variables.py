@@ -57,7 +57,7 @@ def guard(job: Mapping[str, Any], manager: Any) -> None:
     from_inventory = manager.get_vars(host=host, include_hostvars=False)
     _inventory_address[:] = [_address(from_inventory)]
     _guard_values(job, manager, from_inventory)
-    _guard_facts(manager, host)
+    _guard_other_hosts(job, manager, from_inventory)
 
 
 def _guard_values(job: Mapping[str, Any], manager: Any, from_inventory: Mapping[str, Any]) -> None:
@@ -102,16 +102,38 @@ def _without_secrets(name: str, value: object) -> object:
     return refusing("secret", f"{name} {value}") if _has_secret(value) else value
 
 
-def _guard_facts(manager: Any, target: Any) -> None:
-    """Refuse to read another machine's fact, which ``default`` would silently replace."""
-    get_item = HostVarsVars.__getitem__
+def _guard_other_hosts(
+    job: Mapping[str, Any], manager: Any, from_inventory: Mapping[str, Any]
+) -> None:
+    """Refuse to read what Ansible cannot know of another machine, which ``default`` would hide."""
+    get_item, contains = HostVarsVars.__getitem__, HostVarsVars.__contains__
+    target = manager._inventory.get_host(job["target"])
+
+    def is_learned_in_run(name: str) -> bool:
+        """Return whether the target has this as a fact or result, so that others would too."""
+        current = manager.get_vars(host=target, include_hostvars=False)
+        if name == "ansible_facts":
+            return bool(current.get(name))
+        return name in current and name not in from_inventory
+
+    def report_read(variables: Any, name: Any) -> None:
+        host = variables._vars.get("inventory_hostname")
+        if host == job["target"] or host not in job["addresses"] or not isinstance(name, str):
+            return
+        owners = job["variable_hosts"].get(name, ())
+        if (host in owners or "all" in owners) and not name.startswith("ansible_"):
+            ask("other_variable_read", host=host, name=name)
+        is_missing = name == "ansible_facts" or not contains(variables, name)
+        if is_missing and is_learned_in_run(name):
+            ask("fact_read", host=host, name=name)
 
     def get_guarded_item(variables: Any, name: Any) -> Any:
-        if name not in variables and str(name).startswith("ansible_"):
-            facts = manager.get_vars(host=target, include_hostvars=False).get("ansible_facts", {})
-            if name[len("ansible_") :] in facts:
-                host = get_item(variables, "inventory_hostname")
-                ask("fact_read", host=host, name=name)
+        report_read(variables, name)
         return get_item(variables, name)
 
+    def contains_guarded(variables: Any, name: Any) -> bool:
+        report_read(variables, name)
+        return contains(variables, name)
+
     HostVarsVars.__getitem__ = get_guarded_item
+    HostVarsVars.__contains__ = contains_guarded
