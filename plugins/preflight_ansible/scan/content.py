@@ -14,6 +14,8 @@ from typing import NamedTuple, cast
 
 import yaml
 
+from preflight_sdk import Finding
+
 EXTENSIONS = (".yml", ".yaml", ".json", "")
 _TRUE = ("true", "yes", "on", "y", "t", "1")
 
@@ -23,6 +25,9 @@ class Place(NamedTuple):
 
     file: str
     line: int
+
+    def finding(self, message: str) -> Finding:
+        return Finding(message, self.file, self.line)
 
 
 class Map(dict[str, object]):

@@ -59,7 +59,9 @@ def _reads_of_step(step: Step) -> Iterator[PlacedRead]:
 
 
 def _reads_of_text(text: str, place: Place, scope: Scope) -> Iterator[PlacedRead]:
-    for read in reads_of(text) if is_template(text) else ():
+    if not is_template(text):
+        return
+    for read in reads_of(text):
         if read.kind == "file":
             yield from _reads_of_file(read.name, scope, ())
         else:

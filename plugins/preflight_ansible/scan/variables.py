@@ -41,7 +41,7 @@ class VariableJudge:
             elif read.kind == "fact":
                 is_other_host = read.host not in ("", self.machine.name, *refusals.CONTROLLER_NAMES)
                 if is_other_host or read.group in self.groups_of_others:
-                    yield Finding(refusals.facts_of_other_host(read.name), *place)
+                    yield place.finding(refusals.facts_of_other_host(read.name))
 
     def _judge_variable(self, placed: PlacedRead) -> Iterator[Finding]:
         walk, name = self.walk, placed.read.name
@@ -52,7 +52,7 @@ class VariableJudge:
         definitions: list[Map] | None = [layer for layer in walk.variables if name in layer]
         if not definitions:
             if name in self.machine.variables and not name.startswith("ansible_"):
-                yield Finding(refusals.variable_not_passed(name), *placed.place)
+                yield placed.place.finding(refusals.variable_not_passed(name))
                 return
             definitions = self.files.definitions(name, self.machine, placed.playbook_dir)
         if definitions == []:
@@ -63,6 +63,6 @@ class VariableJudge:
         # Of a map or list, Ansible renders only the members that a task reads.
         value, written = definitions[0][name], definitions[0].place(name)
         if isinstance(value, str) and _SECRET.fullmatch(value):
-            yield Finding(refusals.literal_secret(name, value), *written)
+            yield written.finding(refusals.literal_secret(name, value))
         elif isinstance(value, str) and is_template(value):
             yield from self.judge(placed._replace(read=it, place=written) for it in reads_of(value))
