@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -41,10 +42,10 @@ class Job:
 
     def environment(self, private: Path, cache: Path) -> dict[str, str]:
         environment = {
+            **ansible_environment(),
             # Without bytecode, compiling Ansible would cost more than running it. A folder of our
             # own also works if Ansible's is read-only, and keeps __pycache__ out of the roles.
-            "PYTHONPYCACHEPREFIX": str(cache / "bytecode"),
-            **ansible_environment(),
+            "PYTHONPYCACHEPREFIX": os.environ.get("PYTHONPYCACHEPREFIX") or str(cache / "bytecode"),
             "ANSIBLE_INVENTORY_PLUGINS": str(IN_ANSIBLE / "inventory"),
             "ANSIBLE_INVENTORY_ENABLED": "preflight,host_list,script,auto,yaml,ini,toml",
             "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED": "1",

@@ -58,7 +58,8 @@ class Remote:
         if not step.is_async:  # which still needs its folder after the run, and removes it itself
             self._temporary_folders |= folders
         result = self._handle.run_command(
-            _RUN_VARIABLE,
+            # The console shows the beginning of a script, so that should say what is running.
+            f": Ansible runs {quote(step.action)}; {_RUN_VARIABLE}",
             env={_VARIABLE: command},
             stdin=request.payload,
             as_login=not account,

@@ -269,3 +269,33 @@ def test_a_failure_has_the_cause_that_the_message_of_the_module_leaves_out(site)
     site.role({"command": "no-such-program"})
     first_line = site.results(code=1)[0]["error"].splitlines()[0]
     assert first_line.endswith("No such file or directory: b'no-such-program'")
+
+
+@full
+def test_a_running_command_is_shown_with_its_module(site):
+    site.role({"raw": "sleep 600", "no_log": True})
+    with site.start() as run:
+        shown = run.wait_for("plugin_command", within_s=300)["command"]
+    assert shown.startswith(": Ansible runs raw;")
+    assert "600" not in shown
+
+
+@full
+def test_a_run_leaves_its_sources_as_they_are_and_status_notices_an_edit(site):
+    site.env["PYTHONPYCACHEPREFIX"] = ""  # the plugin must choose a folder by itself
+    plugin = "class FilterModule:\n    def filters(self):\n        return {'NAME': str.upper}\n"
+    site.write("roles/web/filter_plugins/inner.py", plugin.replace("NAME", "inner"))
+    site.write("filter_plugins/outer.py", plugin.replace("NAME", "outer"))
+    site.role({"raw": "echo {{ 'a' | inner }}{{ 'b' | outer }} > THERE/said"})
+
+    def sources():
+        folders = (site.folder / "roles", site.folder / "filter_plugins")
+        return {path for folder in folders for path in folder.rglob("*")}
+
+    before = sources()
+    site.results()
+    assert site.made() == {"said": "AB\n"}
+    assert sources() == before
+    assert "up to date" in site.run("status")
+    site.write("roles/web/tasks/main.yml", [{"raw": "true"}])
+    assert "to apply" in site.run("status")
