@@ -22,9 +22,12 @@ import yaml
 from tests.support.command import RunningCommand, environment
 from tests.support.example import store_secrets
 from tests.support.sshd import PASSWORD, Sshd
-from tests.support.waiting import wait_until
+from tests.support.waiting import TIMEOUT_S, wait_until
 
 PROGRAMS = Path(os.environ.get("PREFLIGHT_TEST_ANSIBLE") or Path(sys.executable).parent)
+FIRST_TASK_S = 6 * TIMEOUT_S
+"""How long Ansible may need to reach a task, since load stretches its start."""
+
 _BYTECODE = Path(tempfile.gettempdir()) / f"preflight-tests-ansible-bytecode-{os.getuid()}"
 
 
@@ -132,7 +135,7 @@ class AnsibleSite:
         lines = f"{outcome.out}\n{outcome.err}".splitlines()
         told = [line for line in lines if not line.startswith(('{"type":"wire', '{"type":"plugin'))]
         assert outcome.code == code, "\n".join(told)
-        return f"{outcome.out}\n{outcome.err}"
+        return "\n".join(filter(None, (outcome.out, outcome.err)))
 
     def results(self, command: str = "apply", *flags: str, code: int = 0) -> list[dict]:
         """Run the playbook, and return the events of its finished tasks."""
@@ -158,7 +161,7 @@ class AnsibleSite:
         return {path.name: path.read_text() for path in self.there.iterdir() if path.is_file()}
 
     def wait_for_file(self, name: str) -> None:
-        wait_until((self.there / name).exists)
+        wait_until((self.there / name).exists, timeout_s=FIRST_TASK_S)
 
     def processes(self) -> list[psutil.Process]:
         """Return the running processes of this site's Ansible, with those of local tasks."""

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from preflight_ansible.folders import MAX_PROCESSES
+from tests.support.ansible_site import FIRST_TASK_S
 from tests.support.processes import sleepers, unique_duration
 from tests.support.waiting import wait_until
 
@@ -36,7 +37,7 @@ def test_a_cancel_stops_the_remote_command_and_removes_its_temporary_folder(site
     site.write(f"roles/web/files/{site.there.name}.sh", f"#!/bin/sh\nsleep {duration}\n")
     site.role({"script": f"{site.there.name}.sh"})
     with site.start() as run:
-        wait_until(lambda: sleepers(duration))
+        wait_until(lambda: sleepers(duration), timeout_s=FIRST_TASK_S)
         assert remote_folders(site)
         cancel(site, run)
     assert not sleepers(duration)
@@ -48,7 +49,7 @@ def test_a_cancel_stops_a_local_command_in_a_session_of_its_own(site):
     duration = unique_duration()
     site.role({"shell": f"setsid sleep {duration} & wait", "delegate_to": "localhost"})
     with site.start() as run:
-        wait_until(lambda: sleepers(duration))
+        wait_until(lambda: sleepers(duration), timeout_s=FIRST_TASK_S)
         cancel(site, run)
     assert not sleepers(duration)
 
@@ -63,7 +64,7 @@ def test_a_cancel_at_a_random_moment_leaves_no_process(site, seed):
     ]
     site.role(*steps, {"raw": "sleep 600"})
     with site.start() as run:
-        wait_until(site.processes)
+        wait_until(site.processes, timeout_s=FIRST_TASK_S)
         # The moment is a number of looks at the processes, so it scales with the machine's load.
         for _ in range(random.Random(seed).randrange(150)):
             site.processes()
@@ -75,7 +76,7 @@ def test_further_targets_wait_for_a_free_process_and_can_be_cancelled_meanwhile(
     site.machines(*(f"pc{number}" for number in range(MAX_PROCESSES + 2)))
     site.role({"raw": "echo > THERE/{{ inventory_hostname }}; sleep 600"})
     with site.start() as run:
-        wait_until(lambda: len(site.made()) == MAX_PROCESSES, timeout_s=300)
+        wait_until(lambda: len(site.made()) == MAX_PROCESSES, timeout_s=FIRST_TASK_S)
         parents = {process.ppid() for process in site.processes()}
         plugins = parents - {process.pid for process in site.processes()}
         assert len(plugins) == MAX_PROCESSES

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.ansible_site import FIRST_TASK_S
 from tests.support.sshd import PASSWORD
 
 full = pytest.mark.tier("full")
@@ -275,7 +276,7 @@ def test_a_failure_has_the_cause_that_the_message_of_the_module_leaves_out(site)
 def test_a_running_command_is_shown_with_its_module(site):
     site.role({"raw": "sleep 600", "no_log": True})
     with site.start() as run:
-        shown = run.wait_for("plugin_command", within_s=300)["command"]
+        shown = run.wait_for("plugin_command", within_s=FIRST_TASK_S)["command"]
     assert shown.startswith(": Ansible runs raw;")
     assert "600" not in shown
 
@@ -298,4 +299,4 @@ def test_a_run_leaves_its_sources_as_they_are_and_status_notices_an_edit(site):
     assert sources() == before
     assert "up to date" in site.run("status")
     site.write("roles/web/tasks/main.yml", [{"raw": "true"}])
-    assert "to apply" in site.run("status")
+    assert "a source file or plugin of site.yml has changed" in site.run("status")
