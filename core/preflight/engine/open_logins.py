@@ -97,7 +97,8 @@ class OpenLogins:
     @asynccontextmanager
     async def _other_host(self, name: str) -> AsyncGenerator[Target | None]:
         async with self._context.other_hosts.log_in(name, notices=[]) as target:
-            for notice in target.notices if target else ():  # now, since the login stays open
-                if isinstance(notice, str):
-                    self._context.emit(Diagnostic(level="info", summary=notice))
+            if target:
+                for notice in target.notices:  # now, since the login stays open
+                    if isinstance(notice, str):
+                        self._context.emit(Diagnostic(level="info", summary=notice))
             yield target
