@@ -14,7 +14,11 @@ from preflight.history.changes.period import period, run_ends
 from preflight.history.changes.rows import Apply, ChangeRow
 from preflight.project.root import project_folder
 from preflight.records.run_folders import list_runs
-from preflight_tui.command.shared.flags import add_output_flags, add_target_flag
+from preflight_tui.command.shared.flags import (
+    add_output_flags,
+    add_secret_variable_flag,
+    add_target_flag,
+)
 from preflight_tui.command.shared.formats.spreadsheet import print_csv
 from preflight_tui.command.shared.terminal.printing import print_error, print_json, terminal_width
 from preflight_tui.views.changes.entries import group_changes
@@ -50,6 +54,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         action="store_true",
         help="first read the journals on the targets, which have everybody's applies",
     )
+    add_secret_variable_flag(parser)
     add_output_flags(parser, outputs=("text", "json", "csv"))
 
 

@@ -15,6 +15,7 @@ from preflight.project.inventory.loader import find_project
 from preflight_tui.command.shared.console_child import end_with_console
 from preflight_tui.command.shared.credentials.host_keys import announce_new_keys
 from preflight_tui.command.shared.credentials.prompts import make_prompter
+from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.credentials.sudo_queries import with_sudo_questions
 from preflight_tui.command.shared.flags import DEFAULT_CONCURRENCY
 from preflight_tui.command.shared.signals import run_until_signal
@@ -33,7 +34,8 @@ def refresh(folder: Path, args: Namespace, machines: Collection[str] | None) -> 
     if machines is not None and not names:  # they have all left the inventory
         return []
     # If a sudo password cannot be read and is needed, sudo's refusal says so.
-    hosts = resolve_hosts_for_sudo(project, names, make_prompter(args), lambda _warning: None)
+    ask, secret_vars = make_prompter(args), sources(args.secret_var)
+    hosts = resolve_hosts_for_sudo(project, names, ask, lambda _warning: None, secret_vars)
     inventory = {host.name for host in project.hosts}
     reading = refresh_journals(folder, hosts, inventory, concurrency=DEFAULT_CONCURRENCY)
     try:
