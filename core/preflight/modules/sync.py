@@ -246,7 +246,8 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             ignored = IgnoredFiles(goal, source, dest, ctx)
             await ignored.recall(ctx)
             kept = goal.kept | await ignored.find_kept(ctx)
-            goal = goal._replace(kept=kept, set_aside=ignored.set_aside)
+            replaced = await ignored.find_replaced(ctx) - kept
+            goal = goal._replace(kept=kept, set_aside=ignored.set_aside, replaced=replaced)
             if params.delete and _has_only_placeholder(source):
                 goal = goal._replace(has_excluded_placeholder=True)
             if params.delete and not folder_rules(params.dest).needs_content:

@@ -45,6 +45,7 @@ class Goal(NamedTuple):
     links: Mapping[str, str] = {}  # the source's files that arrive as links, and where they lead
     kept: frozenset[str] = frozenset()  # the files that this checkout may not change
     set_aside: frozenset[str] = frozenset()  # those that it may remove only to ``FOLDER.saved``
+    replaced: frozenset[str] = frozenset()  # other checkouts' versions, to save if there is room
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
     is_source_closed: bool = False  # other accounts cannot enter the source's top folder
     own_files: frozenset[str] = frozenset()  # this checkout has applied them, so it may remove all

@@ -70,6 +70,7 @@ class SyncPlan:
         self.steps = Commit(link_owner=_owner(permissions.owner, permissions.group))
         self.links = self.steps.links
         self.saved_to = ""  # the folder in which the steps' saves end up
+        self.optional_saves: Collection[str] = ()  # not in the diff, which a review binds
         self.stamps: dict[str, str] = {}  # see CheckResult
         self.matching_files: list[str] = []  # those that already have the source's content
         self._path = path
@@ -392,7 +393,8 @@ class SyncPlan:
                 if not change.attribute and self._digests.get(change.path) in self._private:
                     changes[index] = hidden(change, can_show=False)
 
-        moved = {self._display(name): self.saved_to for name in self._saved}
+        saved = set(self._saved).difference(self.optional_saves)
+        moved = {self._display(name): self.saved_to for name in saved}
         moved |= {self._display(old): self._display(new) for new, old in self.steps.renames.items()}
         for index, change in enumerate(changes):
             if change.path in moved:
@@ -412,6 +414,13 @@ class SyncPlan:
     @property
     def _saved(self) -> Collection[str]:
         return self.steps.saves.keys() if self.saved_to else ()
+
+    def implied_saves(self) -> list[Change]:
+        """Return where the optional copies go. No review binds that, as it depends on the room."""
+        if not self.optional_saves:
+            return []
+        copy = f"another checkout's version of {first_few(sorted(self.optional_saves))}"
+        return [Change.of(self.saved_to, copy, after="")]
 
     def essential_changes(self) -> list[Change]:
         """Return all changes except the creation of folders that hold other new entries."""

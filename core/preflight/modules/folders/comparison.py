@@ -121,7 +121,12 @@ class Comparison(NamedTuple):
         updates = {part for name, part in plan.steps.moves.items() if name in self.dest.entries}
         return Diff(
             changes=changes,
-            implied=plan.implied_owner() + plan.implied_mode() + self.saved.changes,
+            implied=[
+                *plan.implied_owner(),
+                *plan.implied_mode(),
+                *plan.implied_saves(),
+                *self.saved.changes,
+            ],
             essential=plan.essential_changes(),
             stamps=plan.stamps,
             message=message,

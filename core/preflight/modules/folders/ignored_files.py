@@ -5,8 +5,8 @@ these guards, an apply with ``delete`` would remove the videos that only a colle
 are frozen: close a gap in them with Git LFS or ``backup``, and not with another special case.
 
 The rule: a checkout deletes only a version of a file that it has applied itself. Where an exception
-deletes another checkout's file, that file is saved first. If a checkout has a version that another
-checkout has replaced or removed on this target, ``undoing.py`` decides.
+deletes another checkout's file, or an upload replaces it, that file is saved first. If a checkout
+has a version that another has replaced or removed on this target, ``undoing.py`` decides.
 
 Two records supply the facts. Only an apply adds to them, even an apply that changes nothing:
 
@@ -38,7 +38,7 @@ from msgspec.structs import replace
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.folders.comparison import Comparison, find_differing
-from preflight.modules.folders.ignored_folder import IgnoredFolder
+from preflight.modules.folders.ignored_folder import RECORDING, IgnoredFolder
 from preflight.modules.folders.saving import can_save
 from preflight.modules.folders.source_in_git import SourceInGit
 from preflight.modules.folders.undoing import (
@@ -136,6 +136,24 @@ class IgnoredFiles:
         self.set_aside -= kept
         self._superseded = set[str]() if self._whole else set(map(self._fold, kept))
         return kept
+
+    async def find_replaced(self, ctx: TaskContext) -> frozenset[str]:
+        """Return the files whose upload replaces a version that only other checkouts applied."""
+        has_ignored = self._whole or (self._ignored and self._ignored.names)
+        if not has_ignored or self._goal.build or ctx.transfers.has_old_review:
+            return frozenset()
+        names = self._dest.entries.keys() & await find_differing(self._goal, self._dest, ctx)
+        if self._whole or "index.html" in self._source.entries:  # the rest may be a build
+            names = set(filter(RECORDING.fullmatch, names))
+        if self._whole:
+            return frozenset(await self._whole.last_set_by_others(names, ctx))
+        replaced = set[str]()
+        for name in filter(self._is_ignored, names):
+            history = (await self._read_note(ctx)).histories.get(self._key(name), _DOUBTFUL)
+            is_foreign = history.checkout not in ("", await self._checkout_id(create=False))
+            if is_foreign and history.version not in (REMOVED, self._applied.get(self._fold(name))):
+                replaced.add(name)
+        return frozenset(replaced)
 
     async def _kept_if_unsaved(self, names: frozenset[str], ctx: TaskContext) -> frozenset[str]:
         """Return the files that must stay because they cannot be saved, unless the user insists."""

@@ -51,7 +51,7 @@ from preflight.transfers.names import fold_name
 from preflight.transfers.tree import Tree
 from preflight.warnings import Warn
 
-_RECORDING = lazy_pattern(
+RECORDING = lazy_pattern(
     r"""(?isx).*\.(
     3g[2p]|asf|avi|dv|f4v|flv|h26[45]|hevc|m2ts|m2v|m3u8|m4s|m4v|mkv|mov|mp4|mpd|mpe?g|mts|mxf|ogv
     |qt|ts|vob|webm|wmv
@@ -87,7 +87,7 @@ class IgnoredFolder:
         """Return the files to leave alone, and warn. ``others`` are :meth:`of_others`' surplus."""
         withdrawn = set[str]()
         if is_site := "index.html" in self._source.entries:
-            withdrawn = {name for name in others if not _RECORDING.fullmatch(name)}
+            withdrawn = {name for name in others if not RECORDING.fullmatch(name)}
             others = others - withdrawn
         if goal.delete and self._is_untouched:
             deleted = withdrawn if is_forbidden(Warn.OTHERS_FILES_DELETED, ctx) else surplus
@@ -158,6 +158,13 @@ class IgnoredFolder:
             for name in names
             if self._key(name) not in own and is_foreign(fold_name(name, self._dest))
         }
+
+    async def last_set_by_others(self, names: set[str], ctx: TaskContext) -> set[str]:
+        """Return those of the files whose version may be another checkout's. None is noted."""
+        latest = (await self._read(ctx)).latest if names and _notes_names(ctx) else None
+        if latest and latest.checkout != self._checkout:
+            return names
+        return await self.of_others(names, ctx)
 
     async def record(
         self, now: Comparison, ctx: TaskContext, *, has_changed: bool

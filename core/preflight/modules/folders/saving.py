@@ -35,6 +35,7 @@ _LATEST_COPIES = 3
 _COPY = re.compile(r"(\d+)_\d{4}-\d\d-\d\d(?:/(.*))?", re.DOTALL)
 _BACKUP_DAYS = 30
 _BACKUP = re.compile(r"\d{4}-\d\d-\d\dT\d{6}Z")
+_DISK_ROOT = re.compile(r"|[A-Za-z]:|\\\\[^\\]+\\[^\\]+")
 _STATE_FOLDER = 'printf %s "${XDG_STATE_HOME:-$HOME/.local/state}"'
 
 
@@ -63,7 +64,12 @@ async def plan_savings(
     written = sorted(edits)
     others = sorted((at_risk if goal.backup else at_risk & goal.set_aside).difference(written))
     plan.steps.saves = {}
-    has_dated_folders = goal.backup or goal.delete
+    replaced = sorted((at_risk & goal.replaced).difference(written, others))
+    if replaced and not await _can_spare_room([*others, *replaced], goal, dest, plan, ctx):
+        replaced = []
+    plan.optional_saves = replaced
+    others = sorted([*others, *replaced])
+    has_dated_folders = goal.backup or goal.delete or bool(goal.replaced)
     if not (written or others or (has_dated_folders and is_short(dest, plan))):
         return BackupCleanup()
     saved = await SavedFolder.of(goal, dest, ctx)
@@ -93,6 +99,20 @@ async def can_save(names: Collection[str], goal: Goal, dest: Tree, ctx: TaskCont
     return listing.writable and (free is None or size <= free)
 
 
+async def _can_spare_room(
+    names: Collection[str], goal: Goal, dest: Tree, plan: SyncPlan, ctx: TaskContext
+) -> bool:
+    """Like :func:`can_save`, but the copies must also leave room for the upload."""
+    if _DISK_ROOT.fullmatch(dest.root.rstrip("/\\")):
+        return False
+    try:
+        listing = (await SavedFolder.of(goal, dest, ctx)).listing
+    except ModuleError:
+        return False
+    needed = plan.needed_bytes + disk_bytes(dest.entries[name].size for name in names)
+    return listing.writable and (listing.free_bytes is None or needed <= listing.free_bytes)
+
+
 class SavedFolder(NamedTuple):
     """The ``listing`` of ``root``, in whose folders the files of ``dest`` go to ``inner``."""
 
@@ -113,7 +133,7 @@ class SavedFolder(NamedTuple):
             path = outer.replace("\\", "/") if dest.naming == "windows" else outer
             if fold_name(path, dest).startswith(fold_name(f"{folder}/", dest)):
                 outer, inner = outer[: len(folder)], path[len(folder) :]
-        if goal.backup and re.fullmatch(r"|[A-Za-z]:|\\\\[^\\]+\\[^\\]+", outer):
+        if goal.backup and _DISK_ROOT.fullmatch(outer):
             raise ModuleError(
                 f"backup cannot save files next to {dest.root}: use a folder inside it"
             )

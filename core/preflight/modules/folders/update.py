@@ -105,7 +105,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
             saved = await plan_saving(now, found.plan, ctx)
             if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
                 raise error  # nothing is swapped yet, so the old build starts again with its data
-        elif goal.backup or goal.set_aside:
+        elif goal.backup or goal.set_aside or goal.replaced:
             # Somebody may have copied a file to the name of a new one during the upload.
             dest = found.dest
             if goal.backup and found.plan.files:

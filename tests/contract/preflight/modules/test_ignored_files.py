@@ -167,12 +167,14 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         else:
             kept_too = set()
         is_check = random.random() < 0.2
+        replaced = {film for film in own.keys() & playing.keys() if own[film] != playing[film]}
         if not is_check:
             before, playing = playing, {film: playing[film] for film in kept | kept_too} | own
             by_stick = {
                 film: own[film] for film in sorted(own.keys() - old) if random.random() < 0.3
             }
             write_tree(player, by_stick)
+            replaced -= by_stick.keys()
             changed_by |= {
                 film: checkout for film in films if before.get(film) != playing.get(film)
             }
@@ -190,7 +192,7 @@ async def test_generated_histories(sync, bench, tmp_path, player, seed, is_stric
         assert all(kind == "info" for kind, line in bench.lines if "delete leaves" in line)
         assert "others_files_deleted" not in str(bench.lines)
         saved_now = len(list(player.parent.glob("player.saved/*"))) > saved_before
-        assert saved_now == bool(kept and strays and not is_check)
+        assert saved_now == bool(((kept and strays) or replaced - known) and not is_check)
 
 
 @pytest.fixture
@@ -484,6 +486,36 @@ async def test_moved_project_folder_removes_its_films(sync, bench, tmp_path, ign
 def saved_files(player):
     saved = read_tree(player.with_name("player.saved"))
     return {name.partition("/")[2]: data for name, data in saved.items() if data is not None}
+
+
+@pytest.mark.tier("quick")
+@pytest.mark.parametrize("ignore", [BY_NAME + b"*.js\n", b"films/"], ids=["by name", "whole"])
+async def test_only_a_colleagues_replaced_film_is_saved(sync, bench, tmp_path, player, ignore):
+    built = ("index.html", "app.js")
+    anna, bob = (clone(tmp_path / name, "a.mp4", *built, ignore=ignore) for name in ("anna", "bob"))
+    await sync(anna)
+    for cut in b"first cut", b"his second cut":
+        await sync(write_tree(bob, {"films/a.mp4": cut, "films/app.js": cut}))
+        assert (player / "a.mp4").read_bytes() == cut
+        assert saved_files(player) == {"a.mp4": b"a.mp4"}
+
+    # Without room for a copy, the film is replaced all the same.
+    os.truncate(player / "a.mp4", 2 * shutil.disk_usage(player).total)
+    await sync(write_tree(anna, {"films/a.mp4": b"third cut"}))
+    assert (player / "a.mp4").read_bytes() == b"third cut"
+    assert saved_files(player) == {"a.mp4": b"a.mp4"}
+
+
+def test_review_does_not_bind_the_saving_of_a_replaced_film(tmp_path, player):
+    anna, bob = team(tmp_path, player)
+    bob.write("films/a.mp4", "new cut")
+    write_tree(player, {"a.mp4": b"a.mp4", "list": b""})
+    bob.run("check", "site.yml", "--save", "review.json")  # as yet, nothing is to be saved
+    anna.apply()
+    write_tree(tmp_path, {"player.saved/2020-01-01T000000Z/expired.mp4": b""})
+    report = " ".join(bob.run("apply", "--reviewed", "review.json").split())
+    assert "player.saved (another checkout's version of a.mp4)" in report, report
+    assert saved_files(player) == {"a.mp4": b"a.mp4"}
 
 
 async def test_clone_sets_aside_what_nobody_has_applied(sync, bench, tmp_path, player):
