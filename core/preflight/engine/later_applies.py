@@ -2,7 +2,7 @@
 
 This checkout's applies are in its records. Those of other checkouts show in the last-change files
 of the finished targets. A run that had finished none when its first late target came on asks
-the playbook's other machines too.
+the playbook's other machines too, and so does the retry of a run that was out of date.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from preflight.engine.note_settings import retried_apply
+from preflight.engine.note_settings import retried_applies, retried_apply
 from preflight.engine.open_logins import OpenLogins
 from preflight.engine.preparation import Prepared
 from preflight.errors import ConfigError
@@ -36,10 +36,12 @@ from preflight.notes.changes import ChangeNote, ChangeSettings
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.targets import PlaybookTargets
+from preflight.records.last_seen import LastSeenRecorder
 from preflight.records.run_folders import PastRun, RecordReader, list_runs
 from preflight.request import load_request
 from preflight.run.context import RunContext
 from preflight.system.threads import run_in_thread
+from preflight.warnings import Warn
 
 _RESULTS = (b'{"type":"task_finished"', b'{"type":"target_finished"')
 
@@ -96,13 +98,17 @@ class LaterApplies:
     """Follows one run's events, to tell which other runs came after it."""
 
     def __init__(
-        self, prepared: Prepared, plans: Sequence[TargetPlan], context: RunContext
+        self,
+        prepared: Prepared,
+        plans: Sequence[TargetPlan],
+        context: RunContext,
+        last_seen: LastSeenRecorder,
     ) -> None:
         self._prepared = prepared
         self._hosts = {plan.host.name: plan.host for plan in plans}
         self._context = context
         concurrency = prepared.settings.concurrency or len(plans)
-        self._machines = OpenLogins(plans, context, concurrency)
+        self._machines = OpenLogins(plans, context, concurrency, last_seen)
         self._playbook_files = _files_of(prepared.playbook)
         self._started_at = ""
         self._logins: dict[str, TargetReady] = {}
@@ -122,6 +128,14 @@ class LaterApplies:
                 self._visits[event.target] = _Visit(login.ts, login.last_change, has_written)
             case _:
                 pass
+
+    def resume(self) -> set[str]:
+        """Return the targets for which a run that this one retries was out of date. Blocks."""
+        events = (event for past in retried_applies(self._prepared) for event in past.events)
+        ends = (event for event in events if isinstance(event, TargetFinished))
+        outdated = {end.target for end in ends if end.warning == Warn.RUN_OUTDATED}
+        self._asks_others = bool(outdated)
+        return outdated
 
     async def close(self) -> None:
         await self._machines.close()

@@ -254,9 +254,10 @@ class Engine:
         self._add_first_warnings(not_masked)
 
         # d. The state, the configuration that workers also get, and the context of this process.
+        addresses = {plan.host.name: plan.host.endpoint for plan in self._plans}
+        self._last_seen = LastSeenRecorder(None if request.bundle else project, addresses)
         if not request.bundle:
-            addresses = {plan.host.name: plan.host.endpoint for plan in self._plans}
-            self.bus.add_sink(LastSeenRecorder(project, addresses))
+            self.bus.add_sink(self._last_seen)
             self.bus.add_sink(LastKnownRecorder())
         self._state_key, recorder = self._open_state()
         self._config = self._run_config(recorder, identity)
@@ -417,10 +418,12 @@ class Engine:
 
     async def run(self) -> int:
         """Run all plans and return the exit code."""
-        if self._context.wait_for_targets_s:
+        if self._context.may_wait:
             from preflight.engine.waiting import WaitingRun
 
-            waiting = WaitingRun(self._prepared, self._plans, self._context, self._contention)
+            waiting = WaitingRun(
+                self._prepared, self._plans, self._context, self._contention, self._last_seen
+            )
             self._stack.push_async_callback(waiting.close)
             await waiting.begin()
             self.bus.add_sink(waiting.follow)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from datetime import UTC, datetime
 from functools import partial
 
@@ -177,15 +177,21 @@ def _recorded_runs(prepared: Prepared) -> frozenset[str]:
 
 def retried_apply(prepared: Prepared) -> PastApply | None:
     """Return the apply that a retry continues, through any retries in between."""
+    applies = [*retried_applies(prepared)]
+    return applies[-1] if applies else None
+
+
+def retried_applies(prepared: Prepared) -> Iterator[PastApply]:
+    """Yield the runs that a retry continues, the newest first."""
     if prepared.request.retry is None:
-        return None
-    wanted, found = prepared.request.retry.run_id, None
+        return
+    wanted = prepared.request.retry.run_id
     for past in past_applies(prepared.project.folder, prepared.playbook.path):
         if past.started.run_id == wanted:
-            wanted, found = past.started.retry_of, past
+            wanted = past.started.retry_of
+            yield past
         if not wanted:
             break
-    return found
 
 
 def _common_bases(past: PastApply) -> dict[str, Basis]:

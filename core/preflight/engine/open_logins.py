@@ -16,9 +16,16 @@ from preflight.errors import PreflightError, TargetError
 from preflight.events import Diagnostic
 from preflight.interfaces.logins import without_logins
 from preflight.interfaces.target import NO_SHELL, Target
-from preflight.notes.changes import ChangeNote, decode_change_note, file_prefix
+from preflight.notes.changes import (
+    ChangeNote,
+    decode_change_note,
+    file_prefix,
+    last_change,
+    newer_commit,
+)
 from preflight.notes.storage import are_as_at_login
 from preflight.plan.planner import TargetPlan
+from preflight.records.last_seen import LastSeenRecorder
 from preflight.run.context import RunContext
 from preflight.system.open_files import connections_that_fit
 
@@ -28,9 +35,16 @@ _LOGIN_TIMEOUT_S = 60.0
 class OpenLogins:
     """``plans`` are the run's own. Any other host gets a login without prompts."""
 
-    def __init__(self, plans: Sequence[TargetPlan], context: RunContext, concurrency: int) -> None:
+    def __init__(
+        self,
+        plans: Sequence[TargetPlan],
+        context: RunContext,
+        concurrency: int,
+        last_seen: LastSeenRecorder,
+    ) -> None:
         self._plans = {plan.host.name: plan for plan in plans}
         self._context = context
+        self._last_seen = last_seen
         self._slots = asyncio.Semaphore(connections_that_fit(concurrency))
         self._open: dict[str, tuple[Target, AsyncExitStack]] = {}
 
@@ -63,11 +77,22 @@ class OpenLogins:
             target = await stack.enter_async_context(login)
             if target is not None and target.account.has_colleagues:
                 await self._read_shared(target)
+            if target is not None and name in self._plans:
+                self._record(target)
             # Most of the open files are left to the machines that come on.
             count = len(self._open) + 1
             if target is not None and connections_that_fit(count, files_each=4) == count:
                 self._open[name] = target, stack.pop_all()
             return target
+
+    def _record(self, target: Target) -> None:
+        """Let ``status`` know of an apply that has come to a finished machine after this run."""
+        if target.account.has_colleagues and not target.account.sharing:
+            return  # the files in the login's home may be outdated
+        self._last_seen.record_last_change(target.name, last_change(target.account))
+        if (settings := self._context.change_settings) and settings.note.commit:
+            newer = newer_commit(target.account, settings.note.project, settings.checkout)
+            self._last_seen.record_newer_commit(target.name, newer)
 
     async def _read_shared(self, target: Target) -> None:
         from preflight.notes.shared import read_shared

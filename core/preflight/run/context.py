@@ -156,7 +156,7 @@ class StateStore(Protocol):
 
 
 class Waiting(Protocol):
-    """How a run with ``--wait-for-targets`` shares its targets, in any process."""
+    """How a run waits for offline targets, and for their locks, in any process."""
 
     async def release(self, target: str) -> None:
         """Let other runs have a target."""
@@ -166,8 +166,12 @@ class Waiting(Protocol):
         """Take back a target that has come online. Return the id of a run that holds it, or ""."""
         ...
 
+    async def before_lock_wait(self, target: str) -> None:
+        """Make :meth:`objection` notice the edits that are saved from now on."""
+        ...
+
     async def objection(self, target: str) -> str:
-        """Return why a target that came online late must not be changed any more, or ""."""
+        """Return why a target that has had to wait must not be changed any more, or ""."""
         ...
 
     async def claim_unchanged(self, targets: Collection[str]) -> set[str]:
@@ -216,6 +220,12 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     borrowed: tuple[Host, Target] | None = None
     """An open connection for that host, which its owner closes."""
     shown_notices: set[str] = msgspec.field(default_factory=set[str])
+
+    @property
+    def may_wait(self) -> bool:
+        """Whether the run needs ``waiting``. Any apply may have to wait for a machine's lock."""
+        is_apply = self.change_settings is not None and not self.dry_run
+        return is_apply or self.wait_for_targets_s > 0
 
 
 class TargetContext(RunContext, frozen=True, kw_only=True):

@@ -494,7 +494,7 @@ class Warn(WarningName):
     """
 
     RUN_OUTDATED = Declared("run_outdated", Default.GUARD, Topic.RUNS)
-    """A machine came online while an apply waited for it, but another apply of the playbook, or an
+    """An apply waited for a machine or for its lock, but another apply of the playbook, or an
     edit of a file that it reads, [has made the waiting apply out of
     date](rollouts.md#machines-that-come-online-late). preflight does not change the machine, and
     fails only if the machine needed a change.

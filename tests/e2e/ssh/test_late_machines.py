@@ -9,6 +9,7 @@ import signal
 import pytest
 
 from preflight.engine.concurrent_runs import find_active_runs, without_released
+from preflight.records.last_seen import read_last_seen
 from tests.support.command import RunningCommand
 from tests.support.team import QUICK_RETRIES, Team
 from tests.support.waiting import wait_until
@@ -66,6 +67,59 @@ def test_late_machine_does_not_get_what_a_colleague_has_replaced(team, flags):
     _, *advised = shlex.split(re.findall("`(.*?)`", end["message"])[0])
     assert team.start(bob, *advised).finish() == 0
     assert team.page("late") == "2"
+
+
+def outdate_run(team):
+    """Return Ana's clone, after Bob's newer commit has kept her apply from the late machine."""
+    ana, bob = team.clone("ana"), team.clone("bob")
+    run = start_waiting(team, ana)
+    team.commit(bob)
+    assert team.start(bob, "apply", "site.yml", "-t", "early").finish() == 0
+    assert end_of_late(team, run)["warning"] == "run_outdated"
+    return ana
+
+
+@pytest.mark.tier("full", way_out="retry")
+@pytest.mark.tier("full", way_out="flag")
+@pytest.mark.parametrize("way_out", ["advice", "retry", "flag"])
+def test_retry_of_an_outdated_run_is_refused_until_the_pull(team, way_out):
+    ana = outdate_run(team)
+    retry = team.start(ana, "retry")
+    end = end_of_late(team, retry)
+    assert (retry.finish(), end.get("warning"), team.page("late")) == (1, "run_outdated", "")
+
+    if way_out == "flag":
+        command = ["retry", "--ignore-warning", "run_outdated"]
+    else:
+        team.pull(ana)
+        _, *advised = shlex.split(re.findall("`(.*?)`", end["message"])[0])
+        command = advised if way_out == "advice" else ["retry"]
+    assert team.start(ana, *command).finish() == 0
+    assert team.page("late") == ("1" if way_out == "flag" else "2")
+
+
+def test_later_apply_that_the_run_has_seen_is_recorded_for_status(team):
+    seen = read_last_seen(outdate_run(team))["early"]
+    assert seen.last_change
+    assert seen.newer_commit
+    assert (seen.last_change.user, seen.newer_commit.user) == ("bob", "bob")
+
+
+@pytest.mark.parametrize(
+    "flags", [(), pytest.param(("--processes", "2"), marks=pytest.mark.tier("full"))], ids=str
+)
+def test_edit_during_the_wait_for_a_lock_is_not_delivered(team, flags):
+    ana, bob, hold = team.clone("ana"), team.clone("bob"), team.folder / "hold-early"
+    hold.touch()
+    holder = team.start(ana, "apply", "site.yml", "-t", "early")
+    wait_until(lambda: team.history("early"))
+    run = team.start(bob, "apply", "site.yml", "--allow-offline", *flags)
+    run.wait_for("target_busy")
+    (bob / "page.txt").write_text("draft")
+    hold.unlink()
+    assert (holder.finish(), run.finish(), team.page("early")) == (0, 1, "1")
+    message = run.wait_for("target_finished", target="early")["message"]
+    assert "page.txt was edited while this run waited" in message
 
 
 @pytest.mark.parametrize(

@@ -41,6 +41,7 @@ Method: TypeAlias = Literal[
     "applied_by_others",
     "release_target",
     "claim_target",
+    "before_lock_wait",
     "objection",
     "withdraw",
 ]

@@ -106,6 +106,9 @@ class RemoteWaiting:
     async def claim(self, target: str) -> str:
         return str(await self._main.ask(Call("claim_target", target)) or "")
 
+    async def before_lock_wait(self, target: str) -> None:
+        await self._main.ask(Call("before_lock_wait", target))
+
     async def objection(self, target: str) -> str:
         return str(await self._main.ask(Call("objection", target)) or "")
 

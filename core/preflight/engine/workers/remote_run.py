@@ -142,6 +142,8 @@ class RemoteTargetRun(TargetRun):
                 return await waiting.release(self.name)
             case "claim_target" if waiting:
                 return await waiting.claim(self.name)
+            case "before_lock_wait" if waiting:
+                return await waiting.before_lock_wait(self.name)
             case "objection" if waiting:
                 return await waiting.objection(self.name)
             case "acquire":

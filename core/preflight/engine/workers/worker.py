@@ -93,7 +93,7 @@ class Worker:
         context = setup.config.create_context(bus, self._control, self._trace, self._hide, state)
         context.sudo.operator = self._operator = RemoteOperator(send)
         self._notices = context.shown_notices
-        waiting = RemoteWaiting(self._main) if context.wait_for_targets_s else None
+        waiting = RemoteWaiting(self._main) if context.may_wait else None
         self._context = replace(context, waiting=waiting)
         self._plans = PlanReader(self._read_inventory)
         self._runs: dict[str, TargetRun] = {}

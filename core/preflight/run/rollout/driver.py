@@ -106,7 +106,7 @@ class Rollout:
         self._has_slot_for_each = len(runs) <= concurrency
         self._barriers = barriers
         self._emit, self._control = context.emit, context.control
-        self._waiting = context.waiting
+        self._waiting = context.waiting if context.wait_for_targets_s else None
         self._members = Members(plan)
         versions, needs_proof = Versions(), not is_all_at_once(plan)
         self._proof = Proof(self._members, versions, is_required=needs_proof)

@@ -133,6 +133,8 @@ class TargetRun:
         report.outcomes = Outcomes(self._plan, dry_run=False)
         try:
             async with self._context.control.scope(self.name), slot.released():
+                if waiting := self._context.waiting:
+                    await waiting.before_lock_wait(self.name)
                 await self._lock.wait()
         except Stopped as stop:
             return partial(report.cancelled_early, stop.request)
@@ -365,7 +367,7 @@ class TargetRun:
         return None
 
     async def _object_if_outdated(self, waiting: Waiting) -> None:
-        """Keep a target that came online late from getting what has since been replaced."""
+        """Keep a target that has had to wait from getting what has since been replaced."""
         if not (text := await waiting.objection(self.name)):
             return
         warning = Warn.RUN_OUTDATED.saying(text)
