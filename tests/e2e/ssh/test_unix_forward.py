@@ -6,6 +6,7 @@ import signal
 import socket
 import socketserver
 import threading
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -36,8 +37,9 @@ ASK = """
 class Shout(socketserver.StreamRequestHandler):
     def handle(self):
         self.server.clients.add(self)
-        for line in self.rfile:
-            self.wfile.write(line.upper())
+        with suppress(ConnectionError):  # a cancel may close the socket before the answer
+            for line in self.rfile:
+                self.wfile.write(line.upper())
         self.server.clients.remove(self)
 
 
