@@ -73,7 +73,7 @@ def test_the_status_knows_a_waiting_task_also_from_an_older_history(tmp_path):
     site.playbook(TASKS["short"], TASKS["looks"] | {"name": "Looks"})
     site.run("check", "site.yml")
     today = preflight(tmp_path, "status").out
-    stored = f'code 3",true,false,true,"{__version__}",{{}},{{}}]'
+    stored = f'code 3",true,false,true,"{__version__}",{{}},{{}},false]'
     site.edit(".preflight/targets/history.json", stored, 'code 3",true,false]')
     for status in (today, preflight(tmp_path, "status").out):
         assert "to apply" in status

@@ -596,13 +596,13 @@ def test_watch_says_once_that_it_is_behind_and_still_judges_health(team):
 
 
 @pytest.mark.parametrize("has_handler", [False, True])
-async def test_reading_costs_no_script_and_writing_two(tmp_path, monkeypatch, has_handler):
+async def test_reading_costs_no_script_and_writing_three(tmp_path, monkeypatch, has_handler):
     scripts = mock.create_autospec(LocalTarget.exec, side_effect=LocalTarget.exec)
     monkeypatch.setattr(LocalTarget, "exec", scripts)
     site = ReviewedSite(tmp_path)
     tasks = {name: {"file": {"dest": "{{ root }}/" + name, "content": "x"}} for name in "pq"}
     site.playbook(tasks | ({"r": {**sh("true"), "on_change": ["q"]}} if has_handler else {}))
-    for writes in (6 if has_handler else 2, 0):
+    for writes in (7 if has_handler else 3, 0):  # one of them takes the lock
         scripts.reset_mock()
         assert (await site.run(settings={"processes": 1})).code == 0
         probe, *others = (call.args[1] for call in scripts.call_args_list)
@@ -610,11 +610,13 @@ async def test_reading_costs_no_script_and_writing_two(tmp_path, monkeypatch, ha
         assert sum("preflight-tui/notes" in script for script in others) == writes
 
 
-def test_a_target_that_cannot_store_a_note_works_as_before(team):
+def test_a_target_that_cannot_store_a_note_is_changed_without_a_lock(team):
     office, laptop, _ = team()
     shutil.rmtree(office.machines / "state")
     (office.machines / "state").write_text("not a folder")
-    assert "warning" not in laptop.apply()
+    output = laptop.apply()
+    assert "going on without a lock" in output
+    assert "; 1 warning; exit 0" in output
     assert laptop.pages() == ["one", "one"]
     assert laptop.json("status")[0]["last_change"] is None
 
