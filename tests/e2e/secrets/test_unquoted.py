@@ -59,7 +59,10 @@ END
 
 
 def test_script_in_another_language_is_not_judged_as_sh(tmp_path):
-    script = f"#!{sys.executable}\nopen('got', 'w').write(\"{{{{ pw }}}}\")"
+    python = tmp_path / "josh" / "python"  # a folder whose name ends like that of a shell
+    python.parent.mkdir()
+    python.symlink_to(sys.executable)
+    script = f"#!{python}\nopen('got', 'w').write(\"{{{{ pw }}}}\")"
     assert use(script, "Tq7$wLm29", tmp_path).code == 0
     assert (tmp_path / "got").read_text() == "Tq7$wLm29"
 
