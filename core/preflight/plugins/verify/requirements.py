@@ -306,7 +306,7 @@ REQUIREMENTS: tuple[Requirement, ...] = (
     ),
     _rule("V2-EX-06", "6", "a secret is masked before it is shown", "params", after=BASELINE_ID),
     _rule("V2-EX-07", "6", "forwards have valid params", "params", after=BASELINE_ID),
-    _rule("V2-EX-08", "6", "it reports its outcomes truthfully", "params", after=BASELINE_ID),
+    _rule("V2-EX-08", "6", "it reports its outcomes truthfully", "params", after="V2-IM-02"),
     _rule("V2-EX-09", "6", "validate answers without a target", "params"),
     _rule("V2-DV-01", "6", "a silent device is no success, and does not delay a cancel", "params"),
 )
