@@ -47,7 +47,9 @@ def test_control_shell_outlasts_tmout(tmp_path: Path) -> None:
         assert shell.stdout
         shell.stdin.write(control_program(token).encode())
         shell.stdin.flush()
-        assert shell.stdout.readline() == f"\x1e{token} C\n".encode()
+        start, _, server_pid = shell.stdout.readline().decode().rpartition(" ")
+        assert start == f"\x1e{token} C"
+        assert f"PPid:\t{shell.pid}\n" in Path(f"/proc/{int(server_pid)}/status").read_text()
         with pytest.raises(subprocess.TimeoutExpired):
             shell.wait(1.4)
         shell.stdin.write(f"K {op} - 0\n".encode())

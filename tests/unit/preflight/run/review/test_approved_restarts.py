@@ -102,9 +102,8 @@ async def test_restart_that_fails_in_another_checkout_is_not_noted_as_done(site)
     forget(site)
     records.rename(site.folder / ".preflight")
     notes = Path(os.environ["XDG_STATE_HOME"], "preflight-tui/notes")
-    (note,) = (
-        path for path in notes.iterdir() if not path.name.startswith(("change-", "journal-"))
-    )
+    others = ("change-", "journal-", "lock-")
+    (note,) = (path for path in notes.iterdir() if not path.name.startswith(others))
     assert json.loads(note.read_text())["done"] == []
     assert ((await site.run()).code, site.read("log")) == (0, "b")
 
@@ -116,7 +115,8 @@ async def test_only_an_apply_with_handlers_leaves_a_note_and_needs_none(site, mo
     await site.run()
     site.playbook(PLAIN)
     await site.check()
-    assert [path.name.partition("-")[0] for path in folder.rglob("*.json")] == ["change"]
+    kinds = sorted(path.name.partition("-")[0] for path in folder.rglob("*.json"))
+    assert kinds == ["change", "lock"]
     shutil.rmtree(folder)
     folder.write_text("not a folder")
     assert ((await site.run()).code, site.read("log")) == (0, "b")

@@ -86,7 +86,7 @@ class Connection(RootTarget):
             raise TargetOfflineError("no answer")
         return self
 
-    async def exec(self, script, *, short, keep_bytes, env=None):
+    async def exec(self, script, *, short, keep_bytes, env=None, become=None):
         """The only scripts are those that read and write the note."""
         if env and env["NOTE"]:
             self.machine.note = env["NOTE"].encode()
