@@ -67,6 +67,13 @@ def test_script_in_another_language_is_not_judged_as_sh(tmp_path):
     assert (tmp_path / "got").read_text() == "Tq7$wLm29"
 
 
+@pytest.mark.parametrize("line", ["/bin/tcsh -f", "/usr/bin/env fish", "/usr/bin/nice /bin/sh"])
+def test_script_for_another_shell_or_a_wrapped_one_is_refused_too(tmp_path, line):
+    done = use(f"#!{line}\nprintf %s {{{{ pw }}}}", "Tq7$wLm29", tmp_path)
+    assert done.code == 1
+    assert "--ignore-warning unquoted_secret" in done.out + done.err
+
+
 @pytest.mark.parametrize(
     ("value", "settings", "got"),
     [("Plain-27", "", "Plain-27"), ("Tq7$wLm29", "warnings: {unquoted_secret: warn}", "Tq7")],

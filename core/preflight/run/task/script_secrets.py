@@ -17,7 +17,6 @@ from preflight.interfaces.module import TaskContext
 from preflight.parsing.nested import texts_in
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.scripting.quoting import STAND_IN, occurrences, survives
-from preflight.scripting.shebang import read_shebang
 from preflight.templating.scope import Scope
 from preflight.templating.template import render
 from preflight.warnings import Warn
@@ -29,6 +28,7 @@ _QUOTED_TWICE = (
     f"remove the quotation marks, or {_ADVICE}"
 )
 _INNER_SHELL = r"\b(ssh|eval)\s|\b(su|runuser|\w*sh|powershell)\s(.*\s)?-\w*[cC]\w*\s"
+_OTHER_LANGUAGE = r"#!(?!.*(sh|powershell)\b(?!\S*/))"  # a folder such as /home/josh is no shell
 _MIN_PART_CHARS = 4  # a shorter field of a secret may be in the script by chance
 
 
@@ -63,8 +63,7 @@ def _problem(template: str, scope: Scope, names: Collection[str], powershell: bo
             values.update(parts)
 
     script = str(render(template, replace(scope, on_derived=add_parts)))
-    shebang = read_shebang(script)
-    if shebang and not (shebang.is_shell or shebang.is_powershell):
+    if re.match(_OTHER_LANGUAGE, script):
         return ""
     sketch = None
     with suppress(PreflightError):  # a filter such as from_json rejects the stand-in
