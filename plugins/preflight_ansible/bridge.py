@@ -122,6 +122,8 @@ class Bridge:
         if reason == "secret":
             variable, _, reference = name.rpartition(" ")
             return refusals.literal_secret(variable, reference)
+        if reason == "other_secret":
+            return refusals.secret_of_other_host(*name.rsplit(" ", 2))
         return refusals.variable_not_passed(name)
 
     def _refuse(self, reason: str, culprit: Task | None = None) -> None:

@@ -120,6 +120,14 @@ def variable_of_other_host(name: str, host: str) -> str:
     )
 
 
+def secret_of_other_host(name: str, host: str, reference: str) -> str:
+    """Return the message for a variable in ``hostvars`` whose value is ``secret:NAME``."""
+    return (
+        f"Ansible would use the text {reference} as the value of {name} for {host}, instead of the "
+        f"secret: read it from a variable that you pass, as in `vars: {{other: '{reference}'}}`"
+    )
+
+
 def missing_role(name: str) -> str:
     """Return the message for a role that is in none of Ansible's folders."""
     return (

@@ -67,6 +67,21 @@ def test_a_variable_that_only_preflight_knows_is_refused_and_the_fix_works(museu
     assert museum.made() == {"said": "red\n"}
 
 
+def test_the_reference_to_another_machines_secret_is_refused_and_the_fix_works(site):
+    site.ansible_inventory("cafe\nlobby")
+    site.secrets(door="4711-door")
+    site.write("host_vars/cafe.yml", {"code": "secret:door", "colour": "red"})
+    site.role(says("hostvars.cafe.colour", "colour"), says("hostvars.cafe.code"))
+    (task,) = site.results("apply", "-t", "lobby", code=1)
+    assert task["error"].endswith(refusals.secret_of_other_host("code", "cafe", "secret:door"))
+    assert site.made() == {"colour": "red\n"}
+    (fix,) = re.findall(r"`([^`]+)`", task["error"])
+    site.role(says("other"))
+    site.write("site.yml", f"tasks: [{{module: ansible, params: {{roles: [web], {fix}}}}}]")
+    site.results("apply", "-t", "lobby")
+    assert site.made()["said"] == "4711-door\n"
+
+
 @full
 @pytest.mark.parametrize("read", ["ansible_facts.hostname", "token"])
 def test_what_another_machine_learns_in_its_run_is_not_replaced_by_a_default(museum, read):

@@ -63,7 +63,7 @@ def guard(job: Mapping[str, Any], manager: Any) -> None:
 def _guard_values(job: Mapping[str, Any], manager: Any, from_inventory: Mapping[str, Any]) -> None:
     """Replace the inventory's values that preflight resolves or overrides."""
     replacements = {
-        name: _without_secrets(name, value)
+        name: _without_secrets(value, "secret", name)
         for name, value in from_inventory.items()
         if name != "vars" and _has_secret(value)
     }
@@ -72,7 +72,8 @@ def _guard_values(job: Mapping[str, Any], manager: Any, from_inventory: Mapping[
 
     def get_guarded_vars(*args: Any, **options: Any) -> Any:
         variables = get_vars(*args, **options)
-        if variables.get("inventory_hostname") != job["target"]:
+        if (host := variables.get("inventory_hostname")) != job["target"]:
+            _guard_secrets_of_other_host(variables, host)
             return variables
         for name, replacement in replacements.items():
             if name not in variables or variables[name] != from_inventory.get(name):
@@ -86,6 +87,12 @@ def _guard_values(job: Mapping[str, Any], manager: Any, from_inventory: Mapping[
     manager.get_vars = get_guarded_vars
 
 
+def _guard_secrets_of_other_host(variables: dict[str, Any], host: str | None) -> None:
+    for name, value in list(variables.items()):
+        if host and name != "vars" and not _LOGIN_SETTING.fullmatch(name) and _has_secret(value):
+            variables[name] = _without_secrets(value, "other_secret", f"{name} {host}")
+
+
 def _has_secret(value: object) -> bool:
     if isinstance(value, dict):
         return any(map(_has_secret, value.values()))
@@ -94,12 +101,12 @@ def _has_secret(value: object) -> bool:
     return isinstance(value, str) and bool(_SECRET.fullmatch(value))
 
 
-def _without_secrets(name: str, value: object) -> object:
+def _without_secrets(value: object, reason: str, name: str) -> object:
     if isinstance(value, dict):
-        return {key: _without_secrets(name, member) for key, member in value.items()}
+        return {key: _without_secrets(member, reason, name) for key, member in value.items()}
     if isinstance(value, list):
-        return [_without_secrets(name, member) for member in value]
-    return refusing("secret", f"{name} {value}") if _has_secret(value) else value
+        return [_without_secrets(member, reason, name) for member in value]
+    return refusing(reason, f"{name} {value}") if _has_secret(value) else value
 
 
 def _guard_other_hosts(
