@@ -146,6 +146,7 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         checkout=checkout,
         certain_tasks=frozenset(task.key for task in changing if task.changed_when is None),
         uncertain_tasks=frozenset(task.key for task in changing if task.changed_when is not None),
+        playbook_files=frozenset(prepared.name_in_project(f.path) for f in prepared.playbook.files),
         own_runs=_recorded_runs(prepared),
         runs_all_tasks=not (request.tags or request.skip_tags or request.retry),
         if_locked=if_locked(prepared),

@@ -149,7 +149,11 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     @property
     def playbook_name(self) -> str:
         """The playbook's path relative to the project, under which its state is stored."""
-        path = os.path.realpath(self.playbook.path)
+        return self.name_in_project(self.playbook.path)
+
+    def name_in_project(self, file: Path) -> str:
+        """Return a file's path relative to the project."""
+        path = os.path.realpath(file)
         name = Path(os.path.relpath(path, self.unpacked or self.project.folder)).as_posix()
         return os.fsencode(name).decode("utf-8", "backslashreplace")
 

@@ -108,6 +108,7 @@ class ChangeSettings(msgspec.Struct, frozen=True, kw_only=True):
     checkout: Checkout
     certain_tasks: frozenset[str]  # to apply one is to change the target
     uncertain_tasks: frozenset[str]  # only their ``changed_when`` tells
+    playbook_files: frozenset[str] = frozenset()  # the playbook and its imports, named as in notes
     own_runs: frozenset[str] = frozenset()  # the ids of the runs that this checkout has recorded
     runs_all_tasks: bool = True
     is_bundle: bool = False
@@ -361,13 +362,13 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
         return newer and _has_applied(newer, f"which is newer than this bundle: {fix}")
     others = [note for note in notes if note.run not in settings.own_runs]
     # The person counts too, so that one's own work stops nothing once its record has been removed.
-    colleagues = [
-        note for note in _of_playbook(others, settings) if not note.is_by_same_person(settings.note)
-    ]
-    if newer := _newest_lacking(others, checkout) or _missed(colleagues, checkout):
+    colleagues = [note for note in others if not note.is_by_same_person(settings.note)]
+    missed = _missed(_of_playbook(colleagues, settings), checkout)
+    if newer := _newest_lacking(others, checkout) or missed:
         fix = f"pull or merge it first ({newer.user or 'somebody'} may have to push it), {_GO_BACK}"
         return _has_applied(newer, f"which is not in this checkout: {fix}")
-    if edited := _latest_with_edits(colleagues, checkout):
+    undone = [note for note in _with_shared_tasks(notes, settings) if note in colleagues]
+    if edited := _latest_with_edits(undone, checkout):
         user = edited.user or "somebody"
         return Warn.NEWER_COMMIT.saying(
             f"{user} has applied {edited.playbook} with uncommitted edits (such as "
@@ -429,8 +430,9 @@ def _is_overruled(account: Account, settings: ChangeSettings) -> bool:
     may never reach the checkout, so the note would otherwise cause a warning for ever.
     """
     checkout = settings.checkout
-    notes = _of_playbook(_notes_to_compare(account, settings), settings)
-    has_stale_edits = _latest_with_edits(notes, checkout) and not checkout.first_edit
+    compared = _notes_to_compare(account, settings)
+    notes, shared = _of_playbook(compared, settings), _with_shared_tasks(compared, settings)
+    has_stale_edits = _latest_with_edits(shared, checkout) and not checkout.first_edit
     is_lacking = has_stale_edits or _missed(notes, checkout) or _newest_lacking(notes, checkout)
     return settings.runs_all_tasks and bool(is_lacking)
 
@@ -438,9 +440,22 @@ def _is_overruled(account: Account, settings: ChangeSettings) -> bool:
 def _of_playbook(notes: list[ChangeNote], settings: ChangeSettings) -> list[ChangeNote]:
     """Return the notes of this run's playbook, the only ones that this apply can replace.
 
-    Work that was never shared counts only in these notes.
+    A commit that was never shared counts only in these notes.
     """
     return [note for note in notes if note.playbook == settings.note.playbook]
+
+
+def _with_shared_tasks(notes: list[ChangeNote], settings: ChangeSettings) -> list[ChangeNote]:
+    """Return the notes whose uncommitted edits this run could undo.
+
+    This apply cannot replace another playbook's note, so that note counts only until this playbook
+    has been applied again.
+    """
+    own = _of_playbook(notes, settings)
+    later = (note for note in notes if all(note.at > each.at for each in own))
+    return own + [
+        note for note in later if {note.playbook, note.first_edit} & settings.playbook_files
+    ]
 
 
 def _missed(notes: list[ChangeNote], checkout: Checkout) -> ChangeNote | None:

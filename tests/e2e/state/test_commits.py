@@ -168,6 +168,43 @@ def test_a_colleagues_uncommitted_edits_are_not_undone(team):
     assert laptop.pages() == ["draft", "draft"]
 
 
+def draft_in_imported_playbook(team, applied):
+    """Let the office apply an edit of site.yml, which all.yml imports and other.yml does not."""
+    office, laptop, _ = team()
+    office.write("all.yml", "{targets: [all], import: [site.yml]}")
+    other = {"file": {"dest": f"{office.machines}/other-{{{{ target.name }}}}", "content": "x"}}
+    office.write("other.yml", json.dumps({"targets": ["all"], "tasks": [other]}))
+    office.git("add", "all.yml", "other.yml")
+    office.git("commit", "-m", "Add playbooks")
+    laptop.git("pull")
+    laptop.user = "ben"
+    office.write("site.yml", (office.folder / "site.yml").read_text().replace('"two"', '"draft"'))
+    office.run("apply", applied)
+    return office, laptop
+
+
+@pytest.mark.parametrize(("theirs", "ours"), [("site.yml", "all.yml"), ("all.yml", "site.yml")])
+def test_uncommitted_edits_are_not_undone_through_an_import(team, theirs, ours):
+    _, laptop = draft_in_imported_playbook(team, theirs)
+    assert f"{theirs} with uncommitted edits" in laptop.run("apply", ours, code=1)
+    laptop.run("apply", "other.yml")
+    assert laptop.pages() == ["draft", "draft"]
+    laptop.run("apply", ours, "--ignore-warning", "newer_commit")
+    laptop.commit("three")
+    laptop.run("apply", ours)
+    assert laptop.pages() == ["three", "three"]
+
+
+def test_an_apply_without_changes_clears_the_edits_of_an_imported_playbook(team):
+    office, laptop = draft_in_imported_playbook(team, "site.yml")
+    for name in "ab":
+        (office.machines / name).write_text("two")
+    laptop.run("apply", "all.yml")
+    laptop.commit("three")
+    laptop.run("apply", "all.yml")
+    assert laptop.pages() == ["three", "three"]
+
+
 @pytest.mark.parametrize(
     ("address", "variables", "is_colleague"),
     [
