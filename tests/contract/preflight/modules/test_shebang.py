@@ -13,6 +13,7 @@ from preflight.modules.windows.shell import WindowsShell
 from preflight.scripting.shebang import read_shebang
 from tests.support.modules import Workbench
 from tests.support.processes import kill_and_wait, sleepers, unique_duration
+from tests.support.waiting import eventually
 
 
 @pytest.mark.parametrize(
@@ -73,6 +74,7 @@ async def test_nohup_in_a_bash_script_keeps_a_program_that_undoes_it(bench: Work
     script = f"#!/bin/bash\nnohup env --default-signal=HUP sleep {seconds} &>/dev/null &"
     try:
         await bench.apply("shell", script=script)
+        await eventually(lambda: sleepers(seconds))  # it may still be nohup or env
         assert (bench.lines, len(sleepers(seconds))) == ([], 1)
     finally:
         kill_and_wait(*sleepers(seconds))
