@@ -1,12 +1,16 @@
 """The demo's kiosks, and the pictures that stand for their screens."""
 
 import os
+import pwd
+import tempfile
+from pathlib import Path
 
 import pytest
 from PIL import Image
 
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.target import Become
+from preflight.notes.storage import SHARED_TOP
 from preflight.project.inventory.loader import find_project, select
 from preflight.records.gallery import Gallery
 from preflight.targets import make_target
@@ -72,6 +76,19 @@ async def test_a_kiosk_never_reaches_sudo_or_the_apps_of_this_machine(tmp_path, 
     monkeypatch.chdir(folder / "kiosks")
     with pytest.raises(TargetUnreachable, match="in the demo's folder"):
         make_target(host)
+
+
+@pytest.mark.tier("ci")
+def test_a_demo_in_the_home_shares_no_tracking_files_with_this_machine():
+    home = pwd.getpwuid(os.geteuid()).pw_dir  # only the real home's tracking files are shared
+    with tempfile.TemporaryDirectory(dir=home) as scratch:
+        folder = Path(scratch, "demo")
+        fleet.install(folder)
+        (folder / "touch.yml").write_text("{targets: [lobby-1], tasks: [{shell: {cmd: 'true'}}]}")
+        done = preflight(folder, "apply", "touch.yml", env={**os.environ, "HOME": home})
+        assert done.code == 0, done
+        (note,) = folder.rglob("notes/change-*.json")
+    assert not os.path.exists(f"{SHARED_TOP}/notes/{note.name}")
 
 
 def test_the_help_names_every_scenario_and_few_flags():

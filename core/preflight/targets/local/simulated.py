@@ -23,8 +23,11 @@ class SimulatedTarget(LocalTarget):
 
     @property
     def account(self) -> Account:
-        """The operator's account, which accepts ``become`` even if sudo is not installed."""
-        return replace(super().account, sudo=True)
+        """The operator's account, which accepts ``become`` even if sudo is not installed.
+
+        Its tracking files stay in the demo's folder, so that a new demo begins without them.
+        """
+        return replace(super().account, sudo=True, own_notes="", sharing=None, has_colleagues=False)
 
     async def exec(
         self,
