@@ -13,7 +13,7 @@ import re
 import subprocess
 import threading
 import warnings
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Mapping
 from contextlib import suppress
 from http import HTTPStatus
 from pathlib import Path
@@ -30,6 +30,7 @@ from preflight.secrets.vault import Vault
 from preflight.system import pipes
 from preflight.system.pipe_reader import PipeReader
 from preflight.system.processes import Process, describe_exit
+from preflight.system.threads import run_in_thread
 from preflight.templating.scope import REFERENCE
 from preflight.watch.messages import MAX_TEXT_CHARS, Message
 from preflight.watch.outbox import DeliveryError
@@ -81,14 +82,14 @@ async def send(
 ) -> None:
     """Send one message, or raise :class:`DeliveryError`. A command runs in ``folder``."""
     if destination.apprise:
-        await _in_thread(lambda: _notify(destination.apprise, message, project))
+        await _in_time(run_in_thread(lambda: _notify(destination.apprise, message, project)))
         return
     data = payload(message, project, destination.webhook)
     if destination.command:
         await _run(destination.command, data, folder, secrets)
     else:
         headers = {"Content-Type": "application/json", **destination.headers}
-        await _in_thread(lambda: _request(destination.webhook, data, headers))
+        await _in_time(_request(destination.webhook, data, headers))
 
 
 def payload(message: Message, project: str, address: str) -> bytes:
@@ -109,18 +110,18 @@ def payload(message: Message, project: str, address: str) -> bytes:
 
 async def ping(address: str) -> None:
     """Request a heartbeat address, or raise :class:`DeliveryError`."""
-    await _in_thread(lambda: _request(address, None, {}))
+    await _in_time(_request(address, None, {}))
 
 
-async def _in_thread(work: Callable[[], None]) -> None:
+async def _in_time(work: Awaitable[None]) -> None:
     try:
-        await asyncio.wait_for(asyncio.to_thread(work), TIMEOUT_S)
+        await asyncio.wait_for(work, TIMEOUT_S)
     except TimeoutError:
         raise DeliveryError(f"no answer within {TIMEOUT_S:g} s", "destination") from None
 
 
-def _request(address: str, body: bytes | None, headers: Mapping[str, str]) -> None:
-    status, answer, advice = _exchange(address, body, headers)
+async def _request(address: str, body: bytes | None, headers: Mapping[str, str]) -> None:
+    status, answer, advice = await _exchange(address, body, headers)
     if ignored := _IGNORED_HEARTBEAT.match(answer):
         raise DeliveryError(f"the service ignored it ({ignored[1].decode()}): check its address")
     problem = f"the server answered with HTTP {status}{advice}"
@@ -134,7 +135,7 @@ def _request(address: str, body: bytes | None, headers: Mapping[str, str]) -> No
         raise DeliveryError(problem, "destination" if status in _BAD_TIME_OR_ADDRESS else "either")
 
 
-def _exchange(
+async def _exchange(
     address: str, body: bytes | None, headers: Mapping[str, str]
 ) -> tuple[int, bytes, str]:
     """Return the status, the start of a heartbeat's possibly endless answer, and proxy advice.
@@ -147,10 +148,16 @@ def _exchange(
     import urllib3.util
 
     from preflight.module_support.web.authorities import certificate_advice
-    from preflight.module_support.web.connection import NETWORK_ERRORS, open_url
+    from preflight.module_support.web.connection import NETWORK_ERRORS, Reply, exchange
     from preflight.module_support.web.proxies import ProxyError
     from preflight.module_support.web.statuses import login_problem, proxy_advice
     from preflight.module_support.web.urls import parse_url
+
+    def read(reply: Reply) -> tuple[int, bytes, str]:
+        if reply.status == HTTPStatus.PROXY_AUTHENTICATION_REQUIRED:
+            raise ProxyError(login_problem(reply.proxy))
+        answer = reply.body.read(64) if body is None else b""
+        return reply.status, answer, proxy_advice(reply.status, reply.proxy)
 
     try:
         # urllib3 also escapes characters such as |, which some servers refuse.
@@ -159,16 +166,12 @@ def _exchange(
         fields.update(headers)
         if url.authorization:
             fields["Authorization"] = url.authorization
-        with open_url(url, fields, TIMEOUT_S, body) as reply:
-            if reply.status == HTTPStatus.PROXY_AUTHENTICATION_REQUIRED:
-                raise ProxyError(login_problem(reply.proxy))
-            answer = reply.body.read(64) if body is None else b""
-            return reply.status, answer, proxy_advice(reply.status, reply.proxy)
+        return await exchange(url, fields, read, timeout_s=TIMEOUT_S, body=body)
     except ProxyError as exc:
         raise DeliveryError(str(exc), "destination") from None
-    except ssl.SSLError:
+    except ssl.SSLError as exc:
         problem = "the server's certificate was not accepted"
-        raise DeliveryError(f"{problem}; {certificate_advice()}") from None
+        raise DeliveryError(f"{problem}; {certificate_advice(exc)}") from None
     except (TimeoutError, urllib3.exceptions.ReadTimeoutError):
         raise DeliveryError(f"no answer within {TIMEOUT_S:g} s", "destination") from None
     except ValueError:

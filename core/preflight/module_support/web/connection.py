@@ -6,96 +6,146 @@ escapes the URL again, which would invalidate a signed URL.
 
 from __future__ import annotations
 
+import asyncio
 import http.client
+import io
 import re
+import socket
 import ssl
-from collections.abc import Generator, Mapping
-from contextlib import ExitStack, closing, contextmanager
-from typing import NamedTuple
+from collections.abc import Callable, Generator, Mapping
+from contextlib import closing, contextmanager, suppress
+from functools import partial
+from typing import NamedTuple, TypeVar
 
 import urllib3
 import urllib3.util
+from aiohappyeyeballs import start_connection  # pyright: ignore[reportUnknownVariableType]
 from urllib3.connection import HTTPConnection, HTTPSConnection, ProxyConfig
-from urllib3.exceptions import ConnectTimeoutError, HeaderParsingError
-from urllib3.util.response import assert_header_parsing
 
+from preflight.module_support.web.answer_head import Head, read_head
 from preflight.module_support.web.authorities import certificate_advice, tls_context
 from preflight.module_support.web.proxies import Proxy, ProxyError, choose_proxy
 from preflight.module_support.web.statuses import answer_problem, tunnel_problem
 from preflight.module_support.web.urls import Url
-from preflight.system.threads import stop_if_cancelled
+from preflight.system.threads import run_in_thread
+
+T = TypeVar("T")
 
 NETWORK_ERRORS = (OSError, http.client.HTTPException, urllib3.exceptions.HTTPError)
 """What a request, or reading its body, can raise. Their text may quote the URL or the answer."""
 _NO_VALID_ANSWER = (ConnectionError, http.client.BadStatusLine)
+_FALLBACK_DELAY_S = 0.25  # before the next address is tried in parallel (RFC 8305)
 
 
 class Reply(NamedTuple):
     """An answer whose body is unread, and is not decoded.
 
-    ``proxy`` is the setting of the proxy that was used. Without ``has_valid_headers``, some headers
-    may be lost, so the end of the body is uncertain.
+    ``proxy`` is the setting of the proxy that was used.
     """
 
     status: int
     headers: list[str]
-    has_valid_headers: bool
+    has_certain_end: bool
     body: urllib3.HTTPResponse
     proxy: str
 
 
-@contextmanager
-def open_url(
-    url: Url, headers: Mapping[str, str | bytes], timeout_s: float, body: bytes | None = None
-) -> Generator[Reply]:
-    """Send a GET request, or a POST request with ``body``. Redirects are not followed.
+async def exchange(
+    url: Url,
+    headers: Mapping[str, str | bytes],
+    read: Callable[[Reply], T],
+    *,
+    timeout_s: float,
+    body: bytes | None = None,
+) -> T:
+    """Send a GET request, or a POST request with ``body``, and ``read`` the answer in a thread.
 
+    Redirects are not followed. Once this is cancelled, nothing more is sent.
     Raises :class:`ProxyError`, one of ``NETWORK_ERRORS``, or ``ValueError`` for an invalid header.
     """
-    heads: list[http.client.HTTPMessage] = []
-    cleanup = ExitStack()
+    proxy = await run_in_thread(partial(choose_proxy, url))  # the system's settings may be slow
+    try:
+        tcp = await _open_tcp(proxy.url if proxy else url, timeout_s)
+    except OSError as exc:
+        if proxy:
+            raise ProxyError(f"cannot connect to {proxy.setting}: {_reason(exc)}") from None
+        raise
 
-    class FinalResponse(http.client.HTTPResponse):
+    def talk() -> T:
+        with closing(_connection(url, proxy, timeout_s)) as connection:
+            # The connection gets a copy, because TLS takes over the socket that it wraps.
+            connection._new_conn = tcp.dup  # pyright: ignore[reportPrivateUsage]
+            with _request(connection, url, proxy, headers, body) as reply:
+                return read(reply)
+
+    with tcp:
+        try:
+            return await run_in_thread(talk)
+        finally:
+            with suppress(OSError):
+                tcp.shutdown(socket.SHUT_RDWR)  # this ends an abandoned thread too
+
+
+async def _open_tcp(peer: Url, timeout_s: float) -> socket.socket:
+    """Connect to the first of a name's addresses that answers."""
+    resolve = partial(socket.getaddrinfo, peer.host, peer.port, type=socket.SOCK_STREAM)
+    try:
+        async with asyncio.timeout(timeout_s):
+            addresses = await run_in_thread(resolve)
+            tcp = await start_connection(addresses, happy_eyeballs_delay=_FALLBACK_DELAY_S)
+    except TimeoutError:
+        raise TimeoutError("timed out") from None
+    except ConnectionRefusedError as exc:  # asyncio's text gives the address, and no cause
+        raise ConnectionRefusedError(exc.errno, "Connection refused") from None
+    tcp.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    tcp.settimeout(timeout_s)
+    return tcp
+
+
+@contextmanager
+def _request(
+    connection: HTTPConnection,
+    url: Url,
+    proxy: Proxy | None,
+    headers: Mapping[str, str | bytes],
+    body: bytes | None,
+) -> Generator[Reply]:
+    heads: list[Head] = []
+
+    class LenientResponse(http.client.HTTPResponse):
         def begin(self) -> None:
-            """Skip interim answers such as 103 Early Hints. The base class skips only 100."""
-            cleanup.callback(self.close)  # urllib3 leaves it open if it refuses a header
-            super().begin()
-            while http.HTTPStatus.PROCESSING <= self.status < http.HTTPStatus.OK:
-                stop_if_cancelled()
-                self.headers = None  # pyright: ignore[reportAttributeAccessIssue]  # as before begin()
+            stream = self.fp
+            heads.append(read_head(stream))
+            self.fp = io.BufferedReader(io.BytesIO(heads[0].essentials()))
+            try:
                 super().begin()
-            heads.append(self.headers)
+            finally:
+                self.fp = stream
 
-    proxy, target = choose_proxy(url), url.path + url.query
+    target = url.path + url.query
     if proxy and url.scheme == "http":
         target, headers = str(url), {**headers, **_login(proxy)}
     if "host" not in map(str.lower, headers):
         headers = {"Host": url.authority, **headers}
-    with cleanup, closing(_connection(url, proxy, timeout_s)) as connection:
-        _connect(connection, proxy)
-        connection.response_class = FinalResponse
-        try:
-            connection.request(
-                "GET" if body is None else "POST",
-                target,
-                body,
-                headers,  # pyright: ignore[reportArgumentType]  # a value may be bytes
-                preload_content=False,
-                decode_content=False,
-            )
-            response = connection.getresponse()
-        except _NO_VALID_ANSWER:
-            if proxy and url.scheme == "http":  # a tunnel has shown that the proxy works
-                raise ProxyError(answer_problem(proxy.setting)) from None
-            raise
-        with closing(response):
-            response.headers.discard("Content-Encoding")  # or urllib3 would judge it
-            head, setting = heads[0], proxy.setting if proxy else ""
-            lines = [
-                f"{name}:{value}".encode("latin-1").decode(errors="surrogateescape")
-                for name, value in head.items()
-            ]
-            yield Reply(response.status, lines, _is_valid(head, response), response, setting)
+    _start_tls(connection, proxy)
+    connection.response_class = LenientResponse
+    try:
+        connection.request(
+            "GET" if body is None else "POST",
+            target,
+            body,
+            headers,  # pyright: ignore[reportArgumentType]  # a value may be bytes
+            preload_content=False,
+            decode_content=False,
+        )
+        response = connection.getresponse()
+    except _NO_VALID_ANSWER:
+        if proxy and url.scheme == "http":  # a tunnel has shown that the proxy works
+            raise ProxyError(answer_problem(proxy.setting)) from None
+        raise
+    with closing(response):
+        head, setting = heads[0], proxy.setting if proxy else ""
+        yield Reply(response.status, head.headers, head.framing is not None, response, setting)
 
 
 def _login(proxy: Proxy) -> dict[str, str]:
@@ -122,36 +172,26 @@ def _connection(url: Url, proxy: Proxy | None, timeout_s: float) -> HTTPConnecti
     return connection
 
 
-def _connect(connection: HTTPConnection, proxy: Proxy | None) -> None:
+def _start_tls(connection: HTTPConnection, proxy: Proxy | None) -> None:
+    """Open the proxy's tunnel and the TLS sessions, as far as the URLs call for them."""
     try:
         connection.connect()
-    except NETWORK_ERRORS as exc:
-        cause = (isinstance(exc, ConnectTimeoutError) and exc.__cause__) or exc
+    except NETWORK_ERRORS as cause:
         if proxy and (refusal := re.match(r"Tunnel connection failed: (\d+)", str(cause))):
             raise ProxyError(tunnel_problem(int(refusal[1]), proxy.setting)) from None
         if proxy and not connection.has_connected_to_proxy:
             raise ProxyError(f"cannot connect to {proxy.setting}: {_reason(cause)}") from None
         if proxy and isinstance(cause, _NO_VALID_ANSWER):
             raise ProxyError(answer_problem(proxy.setting)) from None
-        raise cause from None
+        raise
 
 
 def _reason(error: BaseException) -> str:
     """Describe a failure to connect, without the host's name."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        return f"its certificate was not accepted; {certificate_advice()}"
+        return f"its certificate was not accepted; {certificate_advice(error)}"
     if isinstance(error, ssl.SSLError):
         return "it does not answer in TLS, so try http:// instead of https://"
     if isinstance(error, TimeoutError):
         return "timed out"
     return (isinstance(error, OSError) and error.strerror) or "it does not answer in HTTP"
-
-
-def _is_valid(head: http.client.HTTPMessage, response: urllib3.HTTPResponse) -> bool:
-    try:
-        assert_header_parsing(head)
-    except HeaderParsingError:
-        return False
-    if "Transfer-Encoding" in head:
-        return [value.lower() for value in head.get_all("Transfer-Encoding", [])] == ["chunked"]
-    return "Content-Length" not in head or response.length_remaining is not None

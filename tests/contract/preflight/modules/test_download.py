@@ -157,19 +157,11 @@ async def test_truncation_is_detected_without_a_checksum(bench, web, film, via, 
     assert not list(film.parent.glob("*"))
 
 
-@pytest.mark.parametrize(
-    ("via", "path"),
-    [("target", "gzip-members"), ("controller", "gzip-members"), ("target", "bad-header")],
-)
+@pytest.mark.parametrize("via", ["target", "controller"])
+@pytest.mark.parametrize("path", ["gzip-members", "bad-header"])
 async def test_odd_but_complete_answer_is_accepted(bench, web, film, via, path):
     await bench.apply("download", url=f"{web.url}/{path}", dest=str(film), via=via)
     assert (film.read_bytes(), os.listdir(film.parent)) == (FILM, [film.name])
-
-
-async def test_controller_refuses_a_malformed_header_without_quoting_it(bench, web, film):
-    with pytest.raises(ModuleError, match=r"not answer in valid HTTP.*via: target") as caught:
-        await bench.apply("download", url=f"{web.url}/bad-header", dest=str(film), via="controller")
-    assert "Bad name" not in caught.value.message
 
 
 async def test_controller_follows_its_proxy_settings(bench, web, film, monkeypatch):

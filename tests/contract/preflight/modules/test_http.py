@@ -305,14 +305,6 @@ async def test_webhook_does_not_wait_for_a_busy_server(ask):
     assert len(server.visits) == 1
 
 
-@pytest.mark.parametrize("header", ["Content-Length: 1", "Transfer-Encoding: gzip"])
-async def test_controller_refuses_a_body_whose_end_is_uncertain(ask, header):
-    with site() as server:
-        server.answers.append((f"200 OK\r\n{header}", b"film"))
-        with pytest.raises(ModuleError, match="valid HTTP"):
-            await ask("controller", server.url)
-
-
 def packed(layers):
     return gzip.compress(packed(layers - 1), mtime=0) if layers else b"film"
 
