@@ -129,6 +129,10 @@ class AnsibleLogin:
                 elif option.lower() in _ROUTE_OPTIONS:  # a direct connection may reach another host
                     reason = f"{option} in {_PREFIX}{name} is not supported: use ProxyJump"
                     raise UnreachableError(locate(reason))
+        username, _, address = str(self.fields.get("address", "")).rpartition("@")
+        if username:  # ssh prefers the account from its options
+            self.fields["address"] = address
+            self.fields.setdefault("username", username)
         if self.fields.get("known_hosts_file") == "/dev/null":
             del self.fields["known_hosts_file"]
 

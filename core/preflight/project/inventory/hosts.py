@@ -299,6 +299,9 @@ def _direct_host(entry: HostEntry, project_known_hosts: str) -> Host:
     """Convert an entry to a host, ignoring its ``jump``."""
     fields = msgspec.structs.asdict(entry)
     default_address = "localhost" if entry.transport == "local" else entry.name
+    if entry.transport == "ssh" and not entry.address:  # as for ssh, a name may be USER@ADDRESS
+        username, _, default_address = entry.name.rpartition("@")
+        fields["username"] = entry.username or username
     seconds = parse_duration(entry.timeout) if entry.timeout else 0.0
     fields.update(
         address=entry.address or default_address, port=entry.port or 0, timeout=seconds, jump=None

@@ -60,6 +60,22 @@ def test_connection_variables(tmp_path: Path, variables: str, expected: dict[str
     assert project.warnings == []
 
 
+@pytest.mark.parametrize(
+    ("line", "username"),
+    [
+        ("pi@127.0.0.1", "pi"),
+        ("pi@127.0.0.1:2222", "pi"),
+        ("pi@127.0.0.1 ansible_user=admin", "admin"),
+        ("pi@old ansible_host=127.0.0.1", ""),
+        ("pc ansible_host=anna@museum.test@127.0.0.1", "anna@museum.test"),
+        ("pc ansible_host=pi@127.0.0.1 ansible_ssh_extra_args='-l admin'", "admin"),
+    ],
+)
+def test_user_at_address_logs_in_as_ssh_would(tmp_path: Path, line: str, username: str) -> None:
+    (host,) = load(tmp_path, f"{line}\n").hosts
+    assert (host.address, host.username) == ("127.0.0.1", username)
+
+
 def test_what_is_not_carried_over_is_named_once(tmp_path: Path) -> None:
     project = load(
         tmp_path,
@@ -144,7 +160,7 @@ def test_a_spreadsheet_can_have_any_other_extension(tmp_path: Path) -> None:
         ("pc[1:3]\n[all:vars]\nansible_port=ssh", "hosts:3: port: must be a port"),
         ("pc ansible_host='{{ ip }}'", "ansible_host is not carried over: ip is not defined"),
         ("pc ansible_host='{{ansible_host}}'", "ansible_host is not carried over"),
-        ("pc ansible_host=me@127.0.0.1", "is not a plain address"),
+        ("pc ansible_host=127.0.0.1:22", "is not a plain address"),
         ("<<<<<<< a\npc\n=======\n>>>>>>> b\n", "unresolved Git merge conflict"),
         ("#!/bin/sh\ntouch ran", "a dynamic inventory is not run"),
         ("plugin: aws_ec2", "a dynamic inventory is not run"),
