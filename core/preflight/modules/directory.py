@@ -333,7 +333,7 @@ BUILTIN = Builtin(
     lint=_lint,
     ansible={
         "file": "{path: /srv/films}",
-        "acl": r"{path: 'C:\Exhibit', access: {Users: modify}}",
+        "win_acl": r"{path: 'C:\Exhibit', access: {Users: modify}}",
     },
     trial=_trial,
     param_hints={

@@ -814,7 +814,7 @@ BUILTIN = Builtin(
         "copy": "{src: motd, dest: /etc/motd}",
         "template": "{content_template: motd.j2, dest: /etc/motd}",
         "file": "{dest: /etc/motd, ensure: absent}",
-        "acl": r"{dest: 'C:\Exhibit\player.ini', access: {Users: modify}}",
+        "win_acl": r"{dest: 'C:\Exhibit\player.ini', access: {Users: modify}}",
     },
     param_hints={
         "state": "use 'ensure' for a file, or else the module 'directory' or 'symlink'",

@@ -29,7 +29,13 @@ from preflight.module_support.script_output import NEED, assign, expect, fields,
 _IANA_NAME = re.compile(r"(?!localtime$)[A-Za-z][\w+-]*(/[\w+-]+)*", re.ASCII)
 _INSPECT = """
 if [ "$(head -c 4 "/usr/share/zoneinfo/$name" 2>/dev/null)" != TZif ]; then
-  echo "it is not in /usr/share/zoneinfo: check the spelling, or install tzdata" >&2
+  # Debian 13 has the older names in a package of their own, but still lists them.
+  list=/usr/share/zoneinfo/tzdata.zi
+  new=$(awk -v name="$name" '$1 == "L" && $3 == name { print $2 }' $list 2>/dev/null)
+  if [ -n "$new" ]; then fix="write its current name $new, or install tzdata-legacy"
+  elif [ -e /usr/share/zoneinfo/Europe/Berlin ]; then fix="check the spelling"
+  else fix="install tzdata"; fi
+  echo "it is not in /usr/share/zoneinfo: $fix" >&2
   exit 1
 fi
 if [ -e /etc/localtime ]; then

@@ -207,3 +207,13 @@ def test_move_to_another_disk_is_complete_or_not_made(site, machine):
     assert machine.run("echo ~anna; ls -A /home /data").split() == [
         *("/data/anna", "/data:", "anna", "/home:", "admin")
     ]
+
+
+@both_sudos
+@pytest.mark.parametrize("rule", ["", "admin ALL=(ALL) NOPASSWD: /usr/bin/true"])
+def test_account_that_sudo_refuses_learns_the_cause(machine, site, rule):
+    machine.run(f"echo admin:sesame | chpasswd; echo '{rule}' >/etc/sudoers.d/admin")
+    assert "sudoers" in apply(site, admin(), code=1)
+    output = " ".join(site.apply("-e", "become_password=sesame", code=1).split())
+    assert "sudoers must allow the account to run all commands" in output
+    assert "usermod -aG sudo" in output

@@ -126,7 +126,7 @@ _NO_EQUIVALENT = "this Ansible module has no equivalent"
 # Modules that we do not have, and that the plugin ``ansible`` can run on their own.
 _WITHOUT_EQUIVALENT = frozenset(
     {"alternatives", "debconf", "find", "known_hosts", "modprobe", "pip", "snap", "uri"}
-    | {"apt_key", "apt_repository", "git", "locale_gen", "mount", "nmcli", "sysctl"}
+    | {"acl", "apt_key", "apt_repository", "git", "locale_gen", "mount", "nmcli", "sysctl"}
 )
 KEYWORD_HINTS = by_name(
     {

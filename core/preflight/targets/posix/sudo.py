@@ -40,6 +40,11 @@ _MISSING = lazy_pattern(
     |command\ not\ found:\ sudo | can't\ execute\ 'sudo'""",
     re.VERBOSE | re.MULTILINE | re.IGNORECASE,
 )
+# sudo-rs gives the last answer both to an account that it does not know, and for a limited rule.
+_NOT_ALLOWED = lazy_pattern(
+    r"is not in the sudoers file|(is not allowed to|may not) run sudo|is not allowed to execute"
+    r"|I'm afraid I can't do that"
+)
 _RS_PROMPT = lazy_pattern(r"\[sudo: [^\]\n]*\] [^:\n]*: ?")
 
 
@@ -60,7 +65,8 @@ def parse_refusal(user: str, stderr: str, *, answered: bool = False) -> TargetEr
         message = (
             f"sudo requires a password to become {user}: set become_password in the inventory's "
             "variables to a secret, as in 'vars: {become_password: secret:login}', or allow it "
-            "without one (NOPASSWD); see 'preflight help become_password'"
+            "without one (NOPASSWD); see 'preflight help become_password'. sudo gives the same "
+            "answer if sudoers does not list the account at all"
         )
         return TargetError(message, Reason.SUDO_PASSWORD_REQUIRED)
     if _MISSING.search(text):
@@ -69,8 +75,9 @@ def parse_refusal(user: str, stderr: str, *, answered: bool = False) -> TargetEr
     errors = [line.removeprefix("sudo: ") for line in lines if line.startswith("sudo: ")]
     reason = (errors[:1] or lines[-1:] or ["it exited without a message"])[0]
     hint = ": add 'Defaults !requiretty' to sudoers" if "must have a tty" in reason else ""
-    if "is not in the sudoers file" in reason:
-        hint = f" {ALLOW_SUDO}"
+    if _NOT_ALLOWED.search(reason):
+        reason = reason.removesuffix(".")
+        hint = f". sudoers must allow the account to run all commands. {ALLOW_SUDO}"
     return TargetError(f"sudo refused to run as {user}: {reason}{hint}")
 
 

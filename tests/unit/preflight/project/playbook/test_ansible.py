@@ -296,6 +296,16 @@ def test_hint_leads_to_its_recipe(tmp_path, module, text):
 
 
 @pytest.mark.tier("quick")
+@pytest.mark.parametrize("name", ["acl", "ansible.posix.acl"])
+def test_linux_acl_gets_no_recipe_for_windows(tmp_path, name):
+    site = Site(tmp_path)
+    site.playbook({name: {"path": "/srv/films", "entity": "anna", "etype": "user"}})
+    output = site.run("validate", "site.yml", code=2)
+    assert f"module: ansible, params: {{module: {name}," in output
+    assert "C:" not in output
+
+
+@pytest.mark.tier("quick")
 def test_advice_for_variables_and_blocks_works_in_a_role_from_galaxy(tmp_path):
     page = (Path(__file__).parents[5] / "docs/start/ansible.md").read_text(encoding="utf-8")
     (recipe,) = re.findall(r"# roles/kiosk/vars/main.yml\n(.*?)```", page, re.DOTALL)

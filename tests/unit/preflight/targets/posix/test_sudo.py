@@ -85,7 +85,7 @@ MISSING = Reason.SUDO_MISSING
         (
             "[sudo: ] Password: sudo: I'm sorry me. I'm afraid I can't do that\n",
             Reason.TARGET_ERROR,
-            "sudo refused to run as ghost: I'm sorry me. I'm afraid I can't do that",
+            "sudo refused to run as ghost: I'm sorry me. I'm afraid I can't do that. sudoers must",
         ),
         (
             "sudo: sorry, you must have a tty to run sudo\n",
