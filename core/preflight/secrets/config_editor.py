@@ -50,6 +50,19 @@ def set_in_entry(
     return _verified(file, changed, _with_value(data, path, entries), by_hand)
 
 
+def remove_from_entry(file: str, text: str, path: Sequence[str], index: int, key: str) -> str:
+    """Like :func:`set_in_entry`, but remove a key of the mapping, if it has that key."""
+    data = parse_source(file, text).data
+    entries = list(as_list(value_at(data, path)))
+    fields = as_dict(entries[index])
+    if key not in fields:
+        return text
+    entries[index] = {name: value for name, value in fields.items() if name != key}
+    changed = _Document(text).remove([*path, index], key)
+    by_hand = f"remove {key} from entry {index + 1} of {'.'.join(path)}"
+    return _verified(file, changed, _with_value(data, path, entries), by_hand)
+
+
 def append_entry(file: str, text: str, path: Sequence[str], entry: dict[str, object]) -> str:
     """Like :func:`set_value`, but append a mapping to a list, in the style of its last entry."""
     data = parse_source(file, text).data
@@ -118,6 +131,36 @@ class _Document:
         if isinstance(node, yaml.SequenceNode) and isinstance(value, list):
             return self._change_list(node, cast("list[str]", value))
         return self._replace(node, value) if isinstance(node, yaml.ScalarNode) else None
+
+    def remove(self, path: Sequence[str | int], key: str) -> str | None:
+        """Like :meth:`put`, but remove a key from the mapping at ``path``. Comments remain."""
+        node = yaml.compose(self._text, Loader=SAFE_LOADER)
+        for step in path:
+            node = _child(node, step)
+        if not isinstance(node, yaml.MappingNode):
+            return None
+        pairs = cast("list[tuple[yaml.Node, yaml.Node]]", node.value)
+        keys = [name.value for name, _ in pairs]
+        if key not in keys or len(keys) == 1:
+            return None
+        position = keys.index(key)
+        name, value = pairs[position]
+        start, end = self._offset(name.start_mark), self._offset(value.end_mark)
+        if position and not node.flow_style:
+            line_start = self._starts[name.start_mark.line]
+            if end in self._starts:  # a block scalar includes its line break
+                return self._splice(line_start, end - line_start, "")
+            rest = self._text[end : self._next_line(end)]
+            comment = self._text[line_start:start] + rest.lstrip() if rest.strip() else ""
+            return self._splice(line_start, self._next_line(end) - line_start, comment)
+        # The gap next to the pair goes too. It has the comma, or the line break after "- key".
+        if position:
+            gap_start, gap_end = self._offset(pairs[position - 1][1].end_mark), start
+        else:
+            gap_start, gap_end = end, self._offset(pairs[1][0].start_mark)
+        if "#" in self._text[gap_start:gap_end]:
+            return None
+        return self._text[: min(start, gap_start)] + self._text[max(end, gap_end) :]
 
     def _offset(self, mark: yaml.Mark) -> int:
         return self._starts[mark.line] + mark.column
@@ -214,6 +257,14 @@ class _Document:
 
     def _splice(self, offset: int, length: int, snippet: str) -> str:
         return self._text[:offset] + snippet + self._text[offset + length :]
+
+
+def _child(node: yaml.Node | None, step: str | int) -> yaml.Node | None:
+    if isinstance(node, yaml.SequenceNode) and isinstance(step, int):
+        return cast("yaml.Node", node.value[step])
+    if isinstance(node, yaml.MappingNode):
+        return next((value for key, value in node.value if key.value == step), None)
+    return None
 
 
 def _keys(path: Sequence[str | int]) -> list[str]:

@@ -7,7 +7,7 @@ from preflight.project.variables import explain
 from preflight.status.answers import Condition, condition_of
 from preflight.status.targets import TargetStatus
 from preflight_tui.console.home.job_keys import JobsDialog
-from preflight_tui.console.home.menu import JOBS, open_menu
+from preflight_tui.console.home.menu import jobs_for, open_menu
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.target_tools import TOOLS
 from preflight_tui.console.keys.table import key_name
@@ -54,7 +54,8 @@ class DetailsDialog(JobsDialog):
         lines = with_remedies(details, home, status)
         if commands := recent_commands(target, home.overview.runs, now):
             lines += [[], [("Commands", "title")], *(run.line for run in commands)]
-        menu = {name: job for name, _, job in JOBS} | {"home.actions": open_menu}
+        menu = {name: job for name, _, job in jobs_for(home, [target])}
+        menu["home.actions"] = open_menu
         jobs = {name: (text, menu[name]) for name, text in _LABELS.items()}
         jobs |= {name: ("", job) for name, (_, job) in TOOLS.items()}  # no room for their labels
         super().__init__(title, lines, home, [target], jobs, indent=11)

@@ -10,7 +10,7 @@ from typing import get_args
 from preflight.errors import ConfigError
 from preflight_tui.console.actions.palette import Command
 from preflight_tui.console.home.launch import Verb, chosen_for, describe_targets, run_playbook
-from preflight_tui.console.home.menu import JOBS
+from preflight_tui.console.home.menu import jobs_for
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.targets import TargetsScreen
 from preflight_tui.console.keys.table import bound_actions
@@ -72,7 +72,7 @@ def _jobs(home: Session) -> Iterator[Command]:
             listed = bound_actions(screen)
         case _:
             return
-    for key, label, job in JOBS:
+    for key, label, job in jobs_for(home, names):
         if any(names) and key not in listed:
             yield Command(label, partial(job, home, names), f"on {describe_targets(names)}")
 

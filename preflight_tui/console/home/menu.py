@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from preflight_tui.console.home import apps, fetch_files, target_tools
+from preflight_tui.console.home import apps, fetch_files, out_of_service, target_tools
 from preflight_tui.console.home.health import check_health
 from preflight_tui.console.home.job_keys import Job
 from preflight_tui.console.home.launch import Verb, run_on_targets, scope_line
@@ -17,7 +17,7 @@ def _playbook(verb: Verb) -> Job:
     return lambda home, names: run_on_targets(home, verb, names)
 
 
-JOBS: Sequence[tuple[str, str, Job]] = (
+_JOBS: Sequence[tuple[str, str, Job]] = (
     ("home.check", "Check: show what would change", _playbook("check")),
     ("home.review_target", "Review: check, then pick the changes", _playbook("review")),
     ("home.apply_target", "Apply: change everything that differs", _playbook("apply")),
@@ -27,6 +27,7 @@ JOBS: Sequence[tuple[str, str, Job]] = (
     ("home.restart_app", "Restart an app", partial(apps.control_app, "restart")),
     ("home.stop_app", "Stop an app", partial(apps.control_app, "stop")),
     ("home.start_app", "Start an app", partial(apps.control_app, "start")),
+    ("home.reboot", "Reboot", target_tools.ask_reboot),
     ("run.command", "Run a script", target_tools.ask_command),
     ("home.doctor", "Doctor: diagnose the connection", target_tools.run_doctor),
     ("home.fetch", "Fetch logs or other files", fetch_files.ask_path),
@@ -35,7 +36,17 @@ JOBS: Sequence[tuple[str, str, Job]] = (
 )
 
 
+def jobs_for(home: Session, names: Sequence[str]) -> list[tuple[str, str, Job]]:
+    """Return the ID of the key, the label and the function of each job for ``names``."""
+    if all(status.host.out_of_service for status in home.statuses(names)):
+        label, job = "Put back in service", out_of_service.put_back
+    else:
+        label, job = "Take out of service", out_of_service.take_out
+    return [*_JOBS, ("home.out_of_service", label, job)]
+
+
 def open_menu(home: Session, names: Sequence[str], *more: Answer) -> None:
     """Offer the jobs for ``names``, followed by the screen's own."""
-    answers = [Answer(key, label, partial(job, home, names)) for key, label, job in JOBS]
+    jobs = jobs_for(home, names)
+    answers = [Answer(key, label, partial(job, home, names)) for key, label, job in jobs]
     ChoiceDialog("Menu", [scope_line(home, "Act", names)], *answers, *more).open(home.app)

@@ -11,7 +11,7 @@ from preflight_tui.console.actions import script
 from preflight_tui.console.actions.targets import join_names, marked_or_selected
 from preflight_tui.console.home.job_keys import Job
 from preflight_tui.console.home.launch import scope_line
-from preflight_tui.console.home.menu import JOBS
+from preflight_tui.console.home.menu import jobs_for
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
@@ -40,7 +40,8 @@ async def open_run_menu(app: Console, load_home: Callable[[], Session]) -> None:
             app.action_home_screen()
         app.call_later(job, home, names)
 
-    answers = [Answer(key, label, partial(start, key, job)) for key, label, job in JOBS]
+    jobs = jobs_for(home, names)
+    answers = [Answer(key, label, partial(start, key, job)) for key, label, job in jobs]
     ChoiceDialog("Menu", [scope_line(home, "Act", names)], *answers).open(app)
 
 

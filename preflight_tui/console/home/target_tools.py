@@ -1,4 +1,4 @@
-"""Run a command, ``doctor`` or an interactive shell on targets."""
+"""Run a command, a reboot, ``doctor`` or an interactive shell on targets."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from preflight.project.inventory.loader import host_selector
 from preflight.project.root import CONFIG_NAME
 from preflight.system.duplex import pair
 from preflight.system.spawn import module_command
+from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.external import run_command_line
 from preflight_tui.console.home.job_keys import Jobs
 from preflight_tui.console.home.launch import cautions, describe_targets, scope_line
@@ -44,6 +45,27 @@ def ask_command(home: Session, names: Sequence[str]) -> None:
             ChoiceDialog("Run a script", lines, *answers).open(app)
 
     app.push_screen(CommandPrompt(subject, home.folder), submitted)
+
+
+def ask_reboot(home: Session, names: Sequence[str]) -> None:
+    """After a confirmation, run the module ``reboot``, which waits until each target is back."""
+    local = [each.host.name for each in home.statuses(names) if each.host.transport == "local"]
+    remote = [name for name in names if name not in local]
+    if not remote:
+        home.app.notify("The console cannot reboot the computer that it runs on.")
+        return
+    lines = [scope_line(home, "Reboot", remote), *cautions(home, remote)]
+    if len(remote) > 1:
+        lines.append([("Without waves. The run waits until they are back.", "")])
+    else:
+        lines.append([("The run waits until the machine is back.", "")])
+    if local:
+        lines.append([(f"Left out, as it is this computer: {join_names(local)}.", "warning")])
+    module = ["--module=reboot", '--params={"condition": "always"}', "--apply", "--become"]
+    command = ["exec", *module, *home.target_args(remote, by_name=True)]
+    label = f"Reboot {describe_targets(remote)} now"
+    answer = Answer("dialog.yes", label, partial(home.app.start_run, command))
+    ChoiceDialog("Reboot", lines, answer).open(home.app)
 
 
 def run_doctor(home: Session, names: Sequence[str]) -> None:

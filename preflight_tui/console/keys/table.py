@@ -327,6 +327,8 @@ TABLE: tuple[Key, ...] = (
     Key("home.restart_app", "r", "", "restart an app", "menu"),
     Key("home.stop_app", "x", "", "stop an app", "menu"),
     Key("home.start_app", "s", "", "start an app", "menu"),
+    Key("home.reboot", "b", "", "reboot, and wait for the machines (asks)", "menu"),
+    Key("home.out_of_service", "o", "", "take out of service, or put back", "menu"),
     Key("home.fetch", "f", "fetch", "fetch logs or other files", "targets"),
     Key("home.doctor", "D", "doctor", "diagnose the connection with doctor", "targets"),
     Key("home.shell", "S", "shell", "open an SSH shell", "targets wall"),
