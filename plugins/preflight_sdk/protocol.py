@@ -70,7 +70,7 @@ OPTIONAL_METHODS = {
 PROTOCOL_VERSION = 2
 MIN_PROTOCOL_VERSION = 2
 LATER_VERSION = 3
-"""The same protocol under another number, for hosts that accept only this version."""
+"""The same messages under another number, the only one that Preflight 2.0 accepts."""
 DEFAULT_LIMIT = 64 * 1024 * 1024
 """The maximum line size in bytes, also assumed for a peer that states no limit."""
 

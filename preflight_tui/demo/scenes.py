@@ -477,7 +477,7 @@ _PLUGIN_FAILURES: list[tuple[int, str, str, str, list[str]]] = [
         4141,
         "nas_mount",
         "plugin_protocol",
-        "no common protocol: preflight 2 to 2, plugin 1 to 1",
+        "no common protocol: preflight 2 to 3, plugin 1 to 1",
         ["panic: handshake refused", "exit status 2"],
     ),
     (

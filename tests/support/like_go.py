@@ -1,4 +1,4 @@
-"""A plugin that mimics the observed behaviour of the Go SDK for protocol 2.
+"""A plugin that mimics the observed behaviour of the Go SDK for protocol 2 or 3.
 
 It crashes on non-integer ids, decodes numeric args as floats, omits empty members and serves each
 request on its own thread. On cancellation, it cancels its pending operation, waits up to two
@@ -14,6 +14,7 @@ _SCRIPT = """\
 #!{python} -IS
 import base64, json, os, queue, sys, threading
 
+VERSION = {version}
 mutex = threading.Lock()
 waiting, serving = dict(), dict()
 count = 0
@@ -69,16 +70,20 @@ def serve(id, method, params, call):
 def refuse(id, code, message):
     write(dict(id=id, error=dict(code=code, message=message)))
 
-def initialize(id, low, high):
+def initialize(id, params):
     global ready
+    high = params["protocol_version"]
+    low = params["min_protocol_version"] if VERSION == 2 else high
     if ready:
         refuse(id, -32011, "initialize called more than once")
-    elif not low <= 2 <= high:
+    elif not low <= VERSION <= high:
         refuse(id, -32010, "plugin protocol: no version in common")
     else:
         ready = True
-        write(dict(id=id, result=dict(
-            protocol_version=2, min_protocol_version=2, name="probe", version="0.1.0")))
+        result = dict(protocol_version=VERSION, name="probe", version="0.1.0")
+        if VERSION == 2:
+            result["min_protocol_version"] = 2
+        write(dict(id=id, result=result))
 
 for line in sys.stdin:
     if line.isspace():
@@ -89,7 +94,7 @@ for line in sys.stdin:
         os._exit(1)
     id, method, params = int(id), frame.get("method"), frame.get("params") or dict()
     if method == "initialize":
-        initialize(id, params["min_protocol_version"], params["protocol_version"])
+        initialize(id, params)
     elif method and id and not ready:
         refuse(id, -32011, 'method "%s" called before initialize completed' % method)
     elif method == "cancel":
@@ -109,10 +114,10 @@ for call in list(serving.values()):
 """
 
 
-def write_go_style_plugin(folder: Path) -> Path:
-    """Write the plugin ``probe`` and return its directory."""
+def write_go_style_plugin(folder: Path, version: int = 2) -> Path:
+    """Write the plugin ``probe``, which accepts only ``version``, and return its directory."""
     folder.mkdir()
     path = folder / "preflight-plugin-probe"
-    path.write_text(_SCRIPT.format(python=sys.executable), encoding="utf-8")
+    path.write_text(_SCRIPT.format(python=sys.executable, version=version), encoding="utf-8")
     path.chmod(0o755)
     return folder

@@ -293,7 +293,7 @@ def initialize(frame):
 
 HANDSHAKE_OVERRIDES = {
     "wrong name": {"name": "other"},
-    "wrong version": {"protocol_version": 4, "min_protocol_version": 3},
+    "wrong version": {"protocol_version": 5, "min_protocol_version": 4},
     "invalid capabilities": {"capabilities": "batch"},
     "invalid schema": {"params_schema": {"type": "objekt"}},
     "external schema reference": {"params_schema": {"$ref": "http://example.com/a"}},

@@ -40,7 +40,7 @@ async def test_error_shows_stderr_and_history(console: Opener) -> None:
         await ui.sees("Search path")
         await ui.press("down", "down")
         await ui.sees(
-            "no common protocol: preflight 2 to 2, plugin",
+            "no common protocol: preflight 2 to 3, plugin",
             "1 to 1",
         )
         assert "hint " not in ui.text  # the message of a mismatch names the fix

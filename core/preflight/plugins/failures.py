@@ -9,7 +9,7 @@ from pathlib import Path
 from preflight.errors import ErrorParts, PluginError, Reason
 from preflight.plugins.crash_cause import find_cause, quote_stderr
 from preflight.plugins.exec_errors import env_failure_reason, is_python
-from preflight.plugins.protocol import HOST_VERSIONS, version_advice
+from preflight.plugins.protocol import SUPPORTED_VERSIONS, version_advice
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, PARSE_ERROR, TOO_LARGE, RpcError
 from preflight.plugins.rpc.state import MessageTooLargeError
 from preflight.system.processes import describe_exit, signal_name
@@ -133,7 +133,7 @@ def response_error(name: str, method: str, exc: RpcError, cause: str = "") -> Pl
 
 def _refusal_advice(refusal: str) -> str:
     """Return the fix for a plugin that refuses our protocol versions."""
-    low, high = HOST_VERSIONS
+    low, high = SUPPORTED_VERSIONS
     if own := _OWN_VERSIONS.search(refusal):
         return version_advice(plugin_is_newer=int(own[1]) > high)
     return f"preflight supports {low} to {high}: update the side with the lower version"

@@ -1,4 +1,4 @@
-"""The message types and version negotiation of plugin protocol 2.
+"""The message types and version negotiation of the plugin protocol, versions 2 and 3.
 
 Unknown members are ignored when decoding. The extensions and the handle operations are declared in
 ``extensions.py``. See docs/plugins/protocol.md.
@@ -21,12 +21,14 @@ from preflight.plugins.rpc.messages import NO_COMMON_VERSION, RpcError, decode
 from preflight.plugins.rpc.state import DEFAULT_LIMIT
 
 HOST_VERSIONS = (2, 2)
-"""The lowest and highest protocol version that the host offers."""
+"""The lowest and highest protocol version that the host offers first."""
 LATER_VERSIONS = (3, 3)
 """The range offered on retry, for plugins that accept only their own version.
 
 Only the number differs. Version 2 is tried first, because its plugins may be equally strict.
 """
+SUPPORTED_VERSIONS = (HOST_VERSIONS[0], LATER_VERSIONS[1])
+"""The range that both offers cover together."""
 
 _MENTIONS_LATER_VERSION = re.compile(rf"\bv?{LATER_VERSIONS[0]}\b")
 _CORRECT_IT = "correct its response to initialize"
@@ -208,7 +210,9 @@ def read_handshake(
 def needs_later_version(exc: BaseException | None) -> bool:
     """Return whether a failed handshake might succeed with the later protocol version."""
     if isinstance(exc, RpcError):
-        is_about_version = exc.code == NO_COMMON_VERSION or _ABOUT_VERSIONS.search(exc.message)
+        if exc.code == NO_COMMON_VERSION:
+            return True
+        is_about_version = _ABOUT_VERSIONS.search(exc.message)
         return bool(is_about_version and _MENTIONS_LATER_VERSION.search(exc.message))
     return isinstance(exc, LaterVersionError)
 
@@ -247,11 +251,12 @@ def version_advice(*, plugin_is_newer: bool) -> str:
 
 def _negotiate_version(response: dict[str, object], path: str, versions: tuple[int, int]) -> int:
     low, high = versions
+    supported = f"{low} to {max(high, SUPPORTED_VERSIONS[1])}"  # including the retry
     highest = response.get("protocol_version")
     lowest = response.get("min_protocol_version", highest)
     if highest is None:
         raise _protocol_error(
-            f"{path} reported no protocol version (preflight supports {low} to {high}); "
+            f"{path} reported no protocol version (preflight supports {supported}); "
             + version_advice(plugin_is_newer=False)
         )
     if not is_int(highest) or not is_int(lowest):
@@ -265,14 +270,13 @@ def _negotiate_version(response: dict[str, object], path: str, versions: tuple[i
             + _CORRECT_IT
         )
     if lowest > high or highest < low:
-        hint = version_advice(plugin_is_newer=lowest > high)
-        message = (
-            f"{path} supports protocol {lowest} to {highest}, preflight {low} to {high}: "
-            f"no common version; {hint}"
-        )
+        stated = f"{path} supports protocol {lowest} to {highest}"
         if lowest <= LATER_VERSIONS[0] <= highest:
+            # The user sees this message only if the retry is refused as well.
+            message = f"{stated}, but refused version {LATER_VERSIONS[0]}; {_CORRECT_IT}"
             raise LaterVersionError(Reason.PLUGIN_PROTOCOL, message)
-        raise _protocol_error(message)
+        hint = version_advice(plugin_is_newer=lowest > high)
+        raise _protocol_error(f"{stated}, preflight {supported}: no common version; {hint}")
     return min(high, highest)
 
 

@@ -26,6 +26,7 @@ from preflight.events import (
     PlanRefused,
     PluginCancelReceived,
     PluginFailed,
+    PluginReady,
     PluginSpawned,
     PluginStderr,
     PluginStopped,
@@ -46,7 +47,7 @@ from preflight.warnings import named_text
 from preflight_tui.views.changes.diff import not_named_in
 from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.logs.rewrites import Rewrites
-from preflight_tui.views.plugins.processes import cause
+from preflight_tui.views.plugins.processes import cause, retry_note
 from preflight_tui.views.tasks.cancels import CancelStep, describe_step
 from preflight_tui.views.tasks.grid import Cell, Grid
 from preflight_tui.views.text.cells import aligned
@@ -168,6 +169,8 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
             return [LogRow(ts, "result", text)]
         case PluginSpawned():
             return [LogRow(ts, "plugin", f"{event.plugin} started")]
+        case PluginReady() if note := retry_note(event):
+            return [LogRow(ts, "plugin", f"{event.plugin} is ready: {note}")]
         case PluginFailed():
             error = one_line(cause(event.error, event.path))
             return [LogRow(ts, "plugin", f"{event.plugin} failed: {error}")]

@@ -27,6 +27,7 @@ from preflight.grouping.causes import group_by_cause
 from preflight.grouping.own_names import OwnNames
 from preflight.plugins.crash_cause import crash_cause, find_cause
 from preflight.plugins.extensions import EXTENSIONS
+from preflight.plugins.protocol import HOST_VERSIONS
 from preflight_tui.views.text.sanitize import one_line, plain, plain_output
 
 MAX_STDERR_LINES = 200
@@ -54,6 +55,13 @@ STATE_LABELS: dict[PluginState, str] = {
 
 _WORST_FIRST: list[PluginState] = ["failed", "initializing", "ready", "stopped", "discovered"]
 _NOT_USABLE = "not usable"  # said of a file, which may only share its name with the plugin
+
+
+def retry_note(event: PluginReady) -> str:
+    """Say why a plugin was started twice, or return "" if it accepted the first offer."""
+    if event.protocol_version <= HOST_VERSIONS[1]:
+        return ""
+    return f"it needs protocol version {event.protocol_version}, so it was started twice"
 
 
 def cause(error: str, path: str) -> str:
@@ -272,6 +280,9 @@ class Plugins:
         instance.ready_ms = event.elapsed_ms
         instance.pid = event.pid or instance.pid
         text = f"ready in {event.elapsed_ms:.0f} ms"
+        if note := retry_note(event):
+            instance.processes -= 1  # the process that refused the first offer was no restart
+            text += f": {note}"
         instance.history.append(HistoryEntry(event.ts, text))
         self.clear_earlier_failure(instance.plugin)
 

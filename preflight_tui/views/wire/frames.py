@@ -11,6 +11,7 @@ import msgspec
 
 from preflight.events import CancelSent, PluginStopped, PluginWarning, WireFrame
 from preflight.events.types import timestamp
+from preflight.plugins.protocol import LATER_VERSIONS
 from preflight_tui.views.logs.search import matches_all, parse_query
 from preflight_tui.views.text.clock import format_duration, parse_timestamp
 from preflight_tui.views.text.sanitize import plain
@@ -26,6 +27,7 @@ _RESPONSES = frozenset({"result", "error"})
 _UNPARSABLE = {"invalid": "line is not JSON", "oversize": "line exceeds the size limit"}
 _CODE = re.compile(r'"code"\s*:\s*(-?\d+)')
 _ID = re.compile(r'"id"\s*:\s*(?:"([^"]*)"|(-?\d+))')
+_LATER_OFFER = f'"min_protocol_version":{LATER_VERSIONS[0]},'
 _ERROR_TEXT = re.compile(r'"error"\s*:\s*"[^"]')
 
 # Error codes that report a protocol violation by the peer.
@@ -45,7 +47,8 @@ class Frame(msgspec.Struct):
     ``pair`` links a request to its response, and a response or cancel to its request. ``cancel``
     links a request to its cancel, which starts a grace period of ``grace_s``. ``fault`` describes a
     violation. ``lost_at`` is when the process exited without responding. ``has_failed`` marks a
-    call whose result, or that of one of its items, has an error.
+    call whose result, or that of one of its items, has an error. ``was_retried`` marks an
+    ``initialize`` that the plugin refused, so that a new process was offered the later version.
     """
 
     number: int
@@ -59,6 +62,7 @@ class Frame(msgspec.Struct):
     lost_at: float = 0.0
     is_pinned: bool = False
     has_failed: bool = False
+    was_retried: bool = False
 
     @property
     def is_request(self) -> bool:
@@ -106,6 +110,7 @@ class Wire:
         self._open: dict[_Key, Frame] = {}
         self._answered: OrderedDict[_Key, int] = OrderedDict()
         self._seen_from_start: set[tuple[str, str]] = set()  # instances seen since their handshake
+        self._last_offer: dict[tuple[str, str], Frame] = {}  # each instance's latest initialize
         self.is_traced = False
         """Whether frames arrive as they pass, and not only the few that are always kept."""
 
@@ -168,6 +173,9 @@ class Wire:
         if event.kind == "initialize":
             self._seen_from_start.add(process)
             frame.is_pinned = True
+            if _LATER_OFFER in event.preview and process in self._last_offer:
+                self._last_offer[process].was_retried = True
+            self._last_offer[process] = frame
         if event.skipped:
             self._seen_from_start.discard(process)
         if _reports_failure(event):

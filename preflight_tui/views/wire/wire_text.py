@@ -117,6 +117,8 @@ def state(wire: Wire, frame: Frame) -> Part:
 def _answer_state(frame: Frame, response: Frame | None) -> Part:
     if response is None:
         return "", ""
+    if frame.was_retried:
+        return "- retried", "muted"
     if frame.cancel >= 0 and response.event.kind == "error":
         return "⊘ cancelled", "cancelled"
     if response.event.kind == "result":

@@ -63,19 +63,18 @@ def handshake(**members: object) -> bytes:
     return answer(1, **{name: value for name, value in result.items() if value is not None})
 
 
-async def start_failure(folder: Path, *actions: Action) -> PluginError:
-    """Return the start error for these actions, and assert that the process is gone."""
+async def start_failure(folder: Path, *actions: Action, starts: int = 1) -> PluginError:
+    """Return the start error for these actions, and assert that each process is gone."""
     harness = PluginHarness()
     plugin = write_fake_plugin(folder, *actions)
     async with harness.open():
         failure = await harness.failure(plugin)
-        (spawned,) = harness.of(PluginSpawned)
-        assert not is_alive(spawned.pid)
+        assert [is_alive(spawned.pid) for spawned in harness.of(PluginSpawned)] == [False] * starts
         (failed,) = harness.of(PluginFailed)
         assert (failed.reason, failed.error) == (failure.reason, failure.message)
         assert harness.of(PluginStopped)
         assert not harness.of(CancelSent)
-    assert len(harness.of(PluginStopped)) == 1
+    assert len(harness.of(PluginStopped)) == starts
     return failure
 
 
@@ -131,21 +130,21 @@ async def test_keeps_a_line_sent_with_the_handshake(tmp_path: Path) -> None:
     assert "hi" in harness.warnings("protocol_violation")[0]
 
 
-@pytest.mark.tier("quick", expected=("8 to 9", "2 to 2", "upgrade preflight"))
+@pytest.mark.tier("quick", expected=("8 to 9", "2 to 3", "upgrade preflight"))
 @pytest.mark.parametrize(
     ("members", "expected"),
     [
         (
             {"protocol_version": 9, "min_protocol_version": 8},
-            ("8 to 9", "2 to 2", "upgrade preflight"),
+            ("8 to 9", "2 to 3", "upgrade preflight"),
         ),
         (
             {"protocol_version": 1, "min_protocol_version": 1},
-            ("1 to 1", "2 to 2", "the plugin is older"),
+            ("1 to 1", "2 to 3", "the plugin is older"),
         ),
         (
             {"protocol_version": None, "min_protocol_version": None},
-            ("reported no protocol version", "2 to 2"),
+            ("reported no protocol version", "2 to 3"),
         ),
         ({"protocol_version": 1, "min_protocol_version": 3}, ("malformed", "3 to 1")),
         ({"protocol_version": "2"}, ("'2'",)),
@@ -188,6 +187,7 @@ def test_highest_common_version_is_picked() -> None:
     [
         handshake(protocol_version=3, min_protocol_version=None),  # the host detects the mismatch
         frame({"id": 1, "error": {"code": -32010, "message": "this side v3-v3, peer v2-v2"}}),
+        frame({"id": 1, "error": {"code": -32010, "message": "unsupported"}}),
         frame({"id": 1, "error": {"code": -1, "message": "protocol v3 is needed, host has v2"}}),
     ],
 )
@@ -439,12 +439,17 @@ async def test_file_that_cannot_be_started(
 
 
 @pytest.mark.parametrize(
-    ("code", "reason"), [(-32010, Reason.PLUGIN_PROTOCOL), (-32603, Reason.PLUGIN_START)]
+    ("code", "reason", "starts"),
+    [(-32010, Reason.PLUGIN_PROTOCOL, 2), (-32603, Reason.PLUGIN_START, 1)],
 )
 @in_loop
-async def test_initialize_answered_with_an_error(tmp_path: Path, code: int, reason: Reason) -> None:
+async def test_initialize_answered_with_an_error(
+    tmp_path: Path, code: int, reason: Reason, starts: int
+) -> None:
     refusal = frame({"id": 1, "error": {"code": code, "message": "I speak 7 to 9"}})
-    failure = await start_failure(tmp_path, *after_handshake(read(), handshake=refusal))
+    failure = await start_failure(
+        tmp_path, *after_handshake(read(), handshake=refusal), starts=starts
+    )
     assert failure.reason is reason
     assert "I speak 7 to 9" in failure.message
 

@@ -36,7 +36,7 @@ from preflight.plugins.extensions import (
     require_extension,
 )
 from preflight.plugins.launch import InventoryData
-from preflight.plugins.protocol import DeviceInfo, is_int
+from preflight.plugins.protocol import HOST_VERSIONS, DeviceInfo, is_int
 from preflight.plugins.rpc.messages import escape_line_ends
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.targets import LINUX, KitTarget, OperationError
@@ -191,6 +191,7 @@ class Conversation:
         limit: int = 0,
         *,
         become_user: str = "",
+        versions: tuple[int, int] = HOST_VERSIONS,
     ) -> None:
         self.driver = driver
         self.log = FrameLog()
@@ -208,6 +209,7 @@ class Conversation:
         self._monitor = monitor
         self._limit = limit
         self._become_user = become_user
+        self._versions = versions
         self._last_id = 0
         self._pending: dict[str, str] = {}  # the method of each unanswered request, by id_key
         self._initialized = False
@@ -270,8 +272,8 @@ class Conversation:
         if self._become_user and BECOME not in offered:
             offered = [*offered, BECOME]
         return {
-            "protocol_version": 2,
-            "min_protocol_version": 2,
+            "protocol_version": self._versions[1],
+            "min_protocol_version": self._versions[0],
             "capabilities": [*offered, *ALWAYS_OFFERED],
             "max_message_bytes": 64 * 1024 * 1024,
             "target": msgspec.to_builtins(self._target.info),

@@ -21,7 +21,7 @@ from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.exec_errors import describe_start_error
 from preflight.plugins.extensions import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA
 from preflight.plugins.launch import RunData
-from preflight.plugins.protocol import is_int, undeclared_schemas
+from preflight.plugins.protocol import HOST_VERSIONS, is_int, undeclared_schemas
 from preflight.plugins.schema import InvalidSchemaError, Schema
 from preflight.plugins.schema_marks import SchemaMarks
 from preflight.plugins.verify.conversation import (
@@ -170,6 +170,7 @@ class Kit:
         self.subject = subject
         self.target = subject.target
         self.monitor = Monitor()
+        self.versions: tuple[int, int] = HOST_VERSIONS  # what each conversation offers
         self.handshake: Frame = {}
         self.args = subject.params  # None if no params are available
         self.args_are_generated = False
@@ -287,7 +288,12 @@ class Kit:
                 ) from exc
             with driver:
                 conversation = Conversation(
-                    driver, self.target, self.monitor, limit, become_user=self.subject.become_user
+                    driver,
+                    self.target,
+                    self.monitor,
+                    limit,
+                    become_user=self.subject.become_user,
+                    versions=self.versions,
                 )
                 self.conversations.append(conversation)
                 try:

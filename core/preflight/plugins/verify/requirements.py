@@ -1,7 +1,7 @@
 """The conformance requirements and their stable ids.
 
-An id is ``V<protocol version>-<group>-<number>`` and is never reused. Each source is a section of
-docs/plugins/protocol.md.
+An id is ``V2-<group>-<number>`` and is never reused. Version 3 of the protocol has the same
+requirements and ids. Each source is a section of docs/plugins/protocol.md.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import msgspec
 Need: TypeAlias = Literal["stated", "params", "batch", "recheck", "schema"]
 
 NEEDS: dict[Need, str] = {
-    "stated": "unspecified in base protocol 2 (the plugin states no max_message_bytes)",
+    "stated": "unspecified in the base protocol (the plugin states no max_message_bytes)",
     "params": "specify --params",
     "batch": "the plugin does not offer preflight-tui/batch",
     "recheck": "the plugin does not offer preflight-tui/recheck",
@@ -73,7 +73,7 @@ def _rule(id: str, source: str, text: str, *needs: Need, after: str = "V2-HS-01"
 
 REQUIREMENTS: tuple[Requirement, ...] = (
     _rule("V2-HS-01", "3", "initialize is answered with a result within 10 s", after=""),
-    _rule("V2-HS-02", "3", "the result's version range includes 2"),
+    _rule("V2-HS-02", "3", "the result's version range includes 2 or 3"),
     _rule("V2-HS-03", "3", "the reported name matches the file name"),
     _rule("V2-HS-04", "2", "version, capabilities and max_message_bytes have the correct types"),
     _rule("V2-HS-05", "3", "an offer of only version 9 is refused with -32010"),

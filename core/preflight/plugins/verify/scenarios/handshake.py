@@ -5,10 +5,22 @@ from __future__ import annotations
 import json
 from typing import cast
 
+import msgspec
+
+from preflight.errors import PluginError
+from preflight.parsing.nested import as_dict
 from preflight.plugins.extensions import PARAMS_SCHEMA
-from preflight.plugins.protocol import is_int, schema_warning
+from preflight.plugins.protocol import (
+    LATER_VERSIONS,
+    is_int,
+    needs_later_version,
+    read_handshake,
+    schema_warning,
+)
+from preflight.plugins.rpc.messages import RpcError
 from preflight.plugins.verify.conversation import (
     ConformanceError,
+    Frame,
     require_error,
     require_handshake,
 )
@@ -18,20 +30,43 @@ _LISTEN_S = 0.2  # wait for unexpected frames after a response
 
 
 def handshake(kit: Kit) -> None:
-    """Perform and store the handshake, offering the schema extension to get the schemas."""
+    """Perform and store the handshake, offering the schema extension to get the schemas.
+
+    As in a run, a plugin that refuses version 2 is started again and offered version 3. All later
+    scenarios then offer version 3.
+    """
     with kit.start() as conversation:
-        kit.handshake = require_handshake(conversation.initialize(capabilities=[PARAMS_SCHEMA]))
+        response = conversation.initialize(capabilities=[PARAMS_SCHEMA])
+    if _asks_for_later_version(response):
+        kit.versions = LATER_VERSIONS
+        kit.note = f"tested with version {LATER_VERSIONS[0]} of the protocol"
+        with kit.start(reset=False) as conversation:
+            response = conversation.initialize(capabilities=[PARAMS_SCHEMA])
+    kit.handshake = require_handshake(response)
     kit.generate_args()
 
 
+def _asks_for_later_version(response: Frame) -> bool:
+    """Return whether a run would retry after this response to ``initialize``."""
+    error = as_dict(response.get("error"))
+    if is_int(code := error.get("code")):
+        return needs_later_version(RpcError(code, str(error.get("message"))))
+    try:
+        read_handshake(msgspec.Raw(json.dumps(response.get("result"))), path="")
+    except PluginError as exc:
+        return needs_later_version(exc)
+    return False
+
+
 def versions(kit: Kit) -> None:
-    """Check that the version range includes 2."""
+    """Check that the version range includes the offered version."""
     high = kit.handshake.get("protocol_version")
     low = kit.handshake.get("min_protocol_version", high)
     if not is_int(high) or not is_int(low):
         raise ConformanceError(f"expected integer protocol versions, got {json.dumps([low, high])}")
-    if not low <= 2 <= high:
-        raise ConformanceError(f"the version range {low} to {high} does not include 2")
+    offered = kit.versions[1]
+    if not low <= offered <= high:
+        raise ConformanceError(f"the version range {low} to {high} does not include {offered}")
 
 
 def name(kit: Kit) -> None:
