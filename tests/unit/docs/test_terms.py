@@ -13,7 +13,7 @@ from preflight_tui.console.keys.table import TABLE
 from tests.support.pages import ROOT
 
 INSTEAD = {
-    r"\bPreflight\b(?!\s1\.0)": "preflight, or for the predecessor Preflight 1.0",
+    r"\bPreflight\b(?!\s[12]\.0)": "preflight, or for the predecessor Preflight 1.0 or 2.0",
     r"(?i)\b(upstream|original|old|Go) preflight\b": "Preflight 1.0",
     r"(?i)\bcontrol(ling)? (machine|host)s?\b": "controller",
     r"(?i)\b(plugin host|host to plugin|(the|this) host (offers|sends|supports))\b": "preflight",
