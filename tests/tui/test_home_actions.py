@@ -81,12 +81,12 @@ async def test_a_script_can_run_as_root(museum):
 
 
 @pytest.mark.tier("full", own="")
-@pytest.mark.tier("full", flags=["--waves=rest", "--soak=0"])
+@pytest.mark.tier("full", flags=["--waves", "rest", "--soak", "0"])
 @pytest.mark.parametrize(
     ("own", "flags"),
     [
-        ("", ["--waves=1,25%,rest", "--soak=1m"]),
-        ("rollout: {waves: [1, rest], soak: 5s}", ["--waves=rest", "--soak=0"]),
+        ("", ["--waves", "1,25%,rest", "--soak", "1m"]),
+        ("rollout: {waves: [1, rest], soak: 5s}", ["--waves", "rest", "--soak", "0"]),
     ],
 )
 async def test_an_apply_can_switch_its_waves_before_it_is_confirmed(own, flags):

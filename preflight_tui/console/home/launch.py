@@ -4,31 +4,22 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
-from contextlib import suppress
-from functools import partial
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Literal, TypeAlias
 
-from preflight.errors import ConfigError
-from preflight.history.target_history import playbook_name
-from preflight.project.rollout import REST, RolloutOptions, parse_waves
-from preflight.records.run_folders import runs_folder
-from preflight.request import load_request
-from preflight.run.rollout.planning import plan_waves
-from preflight.run.rollout.waves import is_all_at_once
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.actions.variables import variable_notes
 from preflight_tui.console.external import copy
+from preflight_tui.console.home.apply_waves import ApplyWaves
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.validation import Report
 from preflight_tui.console.interface import display_path
 from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.picker import Choice, Picker
-from preflight_tui.views.rollout.halts import halt_lines, noted_rollout
-from preflight_tui.views.rollout.waves import describe_entries
+from preflight_tui.views.rollout.halts import halt_lines
 from preflight_tui.views.text.cells import fit_width
-from preflight_tui.views.text.command_line import rollout_flags
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import one_line, plain
 from preflight_tui.views.text.wording import pluralize
@@ -36,8 +27,7 @@ from preflight_tui.views.text.wording import pluralize
 Verb: TypeAlias = Literal["check", "review", "apply"]
 
 _COMMANDS = {"check": ["check"], "review": ["apply", "--review"], "apply": ["apply"]}
-_IN_WAVES = RolloutOptions(waves="1,25%,rest", soak="1m")
-_AT_ONCE = RolloutOptions(waves="rest", soak="0")
+_WAITS = {"15m": "15 minutes", "1h": "1 hour", "8h": "8 hours", "24h": "24 hours", "72h": "3 days"}
 _MAX_HALTS = 2
 _MAX_COMMAND_CHARS = 240  # keeps the dialog's answers on an 80x24 screen
 
@@ -132,38 +122,6 @@ def cautions(home: Session, names: Sequence[str]) -> list[Parts]:
     return lines
 
 
-def _waves_line(
-    home: Session, options: RolloutOptions, names: Sequence[str], *, has_health: bool
-) -> list[Parts]:
-    try:
-        plan = plan_waves(options, home.overview.project, names, unproven=(), has_health=has_health)
-    except ConfigError as exc:
-        return [[(one_line(str(exc)), "error")]]
-    if plan is not None and not is_all_at_once(plan):
-        entries = parse_waves(REST if options.waves is None else options.waves)
-        return [[(f"In {describe_entries(plan, entries)}.", "")]]
-    return [[("All at once, without waves.", "")]] if len(names) > 1 else []
-
-
-def _halted_rollout(home: Session, playbook: str, names: Sequence[str]) -> RolloutOptions | None:
-    """Return the flags of a rollout that has halted, from the last check or else its own record."""
-    name, statuses = playbook_name(home.folder, Path(playbook)), home.statuses(names)
-    halts = [halt for status in statuses for halt in status.history.halts.get(name, ())]
-    if (noted := noted_rollout(halts)) is not None:
-        return noted
-    for status in statuses:
-        is_awaited = status.assessment and name in status.assessment.awaited
-        if is_awaited and (attempt := status.history.read_ledger().attempts.get(name)):
-            with suppress(ConfigError):  # the record is gone
-                return load_request(runs_folder(home.folder) / attempt.run_id).rollout
-    is_plain = home.reports.get(playbook, Report()).rollout == RolloutOptions()
-    return _IN_WAVES if halts and is_plain else None
-
-
-def _is_at_once(options: RolloutOptions) -> bool:
-    return options.waves in (None, "rest", ["rest"]) and options.soak in (None, 0, "0", "0s")
-
-
 def _note(home: Session, playbook: str) -> str:
     report = home.reports.get(playbook)
     if report and report.errors:
@@ -185,64 +143,98 @@ def variable_flags(home: Session, playbook: str) -> list[str]:
     return [f"--var={text}" if "=" in text else f"--secret-var={text}" for text in variables]
 
 
-def _start(
-    home: Session,
-    verb: Verb,
-    playbook: str,
-    names: Sequence[str],
-    left_out: Sequence[str] = (),
-    waves: RolloutOptions | None = None,
-) -> None:
-    """Start the run. An apply shows its command line and waits for a confirmation.
+def _arguments(home: Session, playbook: str, targets: Sequence[str]) -> list[str]:
+    """Return the playbook, the arguments that select ``targets``, and the playbook's own flags."""
+    path = display_path(playbook)
+    return [f"./{path}" if path.startswith("-") else path, *targets, *_flags(home, playbook)]
 
-    ``waves`` overrides the playbook's own rollout, and that of a halt.
-    """
-    app, path = home.app, display_path(playbook)
-    path = f"./{path}" if path.startswith("-") else path
-    flags = _flags(home, playbook)
-    halted = _halted_rollout(home, playbook, names) if verb == "apply" else None
-    if waves is not None:
-        flags += [f"--waves={waves.waves}", f"--soak={waves.soak}"]
-    elif halted is not None:
-        flags += rollout_flags(halted)
-    command = [*_COMMANDS[verb], path, *home.target_args(names), *flags]
-    if verb != "apply":
-        app.start_run(command)
-        return
-    line = shlex.join(["preflight", *command])
-    named = ["apply", path, *home.target_args(names, by_name=True), *flags]
-    shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
-    scope = [scope_line(home, home.playbook_label(playbook), names)]
-    report = home.reports.get(playbook, Report())
-    own = report.rollout
-    asked = halted.over(own) if halted else own
-    usual = asked.with_default_soak(has_health=report.has_health)
-    rollout = waves.over(own) if waves else usual
-    halts = (halt for status in home.statuses(names) for halt in status.halts)
-    scope += [[(text, "warning")] for text in halt_lines(halts)[:_MAX_HALTS]]
-    scope += _waves_line(home, rollout if waves else asked, names, has_health=report.has_health)
-    scope += cautions(home, names)
-    variables = home.choices.variables.get(playbook, ())
-    scope += variable_notes(home.folder, Path(playbook), names, variables)
-    if errors := report.errors:  # they may concern other machines
-        problem = f"It has {pluralize(len(errors), 'error')}: {one_line(errors[0].message)}"
-        scope.append([(problem, "error")])
-    if left_out:
-        scope.append([(f"The playbook is not for {join_names(list(left_out))}.", "warning")])
-    answers = [
-        # Not the key for apply: a repeated key press must not confirm.
-        Answer(
-            "dialog.yes",
-            f"Apply to {pluralize(len(names), 'machine')}",
-            lambda: app.start_run(named),
-        ),
-        Answer(
-            "apply.copy", "Copy the command", lambda: copy(app, line, home.folder / ".preflight")
-        ),
-    ]
-    if len(names) > 1:
-        opposite = _IN_WAVES if _is_at_once(usual) else _AT_ONCE
-        switch = partial(_start, home, verb, playbook, names, left_out, None if waves else opposite)
-        label = "Switch to waves" if _is_at_once(rollout) else "Switch to all at once"
-        answers.append(Answer("apply.waves", label, switch))
-    ChoiceDialog("Apply", [*scope, [], [("$ ", "muted"), (shown, "in")]], *answers).open(app)
+
+def _start(
+    home: Session, verb: Verb, playbook: str, names: Sequence[str], left_out: Sequence[str] = ()
+) -> None:
+    """Start the run. An apply waits for a confirmation."""
+    if verb == "apply":
+        _ApplyDialog(home, playbook, names, left_out).open()
+    else:
+        home.app.start_run([*_COMMANDS[verb], *_arguments(home, playbook, home.target_args(names))])
+
+
+@dataclass(frozen=True)
+class _ApplyDialog:
+    """The confirmation of an apply. An answer that sets an option opens a changed copy of it."""
+
+    home: Session
+    playbook: str
+    names: Sequence[str]
+    left_out: Sequence[str]  # chosen machines that the playbook is not for
+    switches_waves: bool = False
+    wait: str = ""  # the value of --wait-for-targets
+
+    def open(self) -> None:
+        home, app, names = self.home, self.home.app, self.names
+        waves = ApplyWaves(home, self.playbook, names, is_switched=self.switches_waves)
+        # The line may name a group, but the run gets exactly the machines that were shown.
+        line = shlex.join(["preflight", *self._command(waves, by_name=False)])
+        command = self._command(waves, by_name=True)
+        answers = [
+            # Not the key for apply: a repeated key press must not confirm.
+            Answer(
+                "dialog.yes",
+                f"Apply to {pluralize(len(names), 'machine')}",
+                lambda: app.start_run(command),
+            ),
+            Answer(
+                "apply.copy",
+                "Copy the command",
+                lambda: copy(app, line, home.folder / ".preflight"),
+            ),
+        ]
+        if len(names) > 1:
+            label = "Switch to waves" if waves.is_at_once else "Switch to all at once"
+            switched = replace(self, switches_waves=not self.switches_waves)
+            answers.append(Answer("apply.waves", label, switched.open))
+        if self.wait:
+            answers.append(Answer("apply.wait", "Do not wait", replace(self, wait="").open))
+        else:
+            answers.append(Answer("apply.wait", "Wait for machines that are off", self._ask_wait))
+        shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
+        lines: list[Parts] = [*self._description(waves), [], [("$ ", "muted"), (shown, "in")]]
+        ChoiceDialog("Apply", lines, *answers).open(app)
+
+    def _command(self, waves: ApplyWaves, *, by_name: bool) -> list[str]:
+        targets = self.home.target_args(self.names, by_name=by_name)
+        wait = [f"--wait-for-targets={self.wait}"] if self.wait else []
+        return ["apply", *_arguments(self.home, self.playbook, targets), *waves.flags(), *wait]
+
+    def _ask_wait(self) -> None:
+        def picked(times: list[str] | None) -> None:
+            replace(self, wait=times[0] if times else "").open()
+
+        choices = [Choice(time, words) for time, words in _WAITS.items()]
+        self.home.app.push_screen(Picker("Wait for machines that are off, up to", choices), picked)
+
+    def _description(self, waves: ApplyWaves) -> list[Parts]:
+        home, playbook, names = self.home, self.playbook, self.names
+        halts = (halt for status in home.statuses(names) for halt in status.halts)
+        variables = home.choices.variables.get(playbook, ())
+        lines = [scope_line(home, home.playbook_label(playbook), names)]
+        lines += [[(text, "warning")] for text in halt_lines(halts)[:_MAX_HALTS]]
+        lines += waves.lines()
+        lines += self._offline_lines()
+        lines += cautions(home, names)
+        lines += variable_notes(home.folder, Path(playbook), names, variables)
+        if errors := home.reports.get(playbook, Report()).errors:  # they may concern other machines
+            problem = f"It has {pluralize(len(errors), 'error')}: {one_line(errors[0].message)}"
+            lines.append([(problem, "error")])
+        if left_out := list(self.left_out):
+            lines.append([(f"The playbook is not for {join_names(left_out)}.", "warning")])
+        return lines
+
+    def _offline_lines(self) -> list[Parts]:
+        statuses = self.home.statuses(self.names)
+        lines: list[Parts] = []
+        if offline := [status.host.name for status in statuses if status.contact == "down"]:
+            lines.append([(f"Offline at the last contact: {join_names(offline)}.", "warning")])
+        if self.wait:
+            lines.append([(f"Waits up to {_WAITS[self.wait]} for machines that are off.", "")])
+        return lines
