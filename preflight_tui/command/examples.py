@@ -124,7 +124,7 @@ EXAMPLES: dict[str, dict[str, str]] = {
         "preflight doctor > doctor.txt": "Test all targets, and save the report",
     },
     "exec": {
-        "preflight exec -t lobby -- df -h /": "Show the free disk space in the group lobby",
+        "preflight exec -t lobby --read-only -- df -h /": "Show the free disk space in lobby",
         "preflight exec -t all --become -- whoami": "Run a command as root on all targets",
         """preflight exec -t lobby --module stat --params '{"path": "/etc/hosts"}'""": (
             "Run one module without a playbook"

@@ -24,6 +24,8 @@ from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
     COMMAND_WITHOUT_DASHES,
     CONSOLE_FLAGS,
+    RUN_OUTPUTS,
+    add_allow_offline_flag,
     add_become_user_flag,
     add_module_flags,
     add_plugin_flags,
@@ -79,6 +81,12 @@ def add_arguments(parser: ArgumentParser) -> None:
     )
     add_become_user_flag(parser)
     parser.add_argument(
+        "--read-only",
+        action="store_true",
+        help="declare that the command changes nothing, so that it is not listed as a change",
+        lifts_safeguard=True,
+    )
+    parser.add_argument(
         "--stdin",
         action="store_true",
         help="send standard input to the command on every target; not on Windows",
@@ -96,7 +104,8 @@ def add_arguments(parser: ArgumentParser) -> None:
     add_module_flags(parser)
     add_variable_flags(parser)
     add_plugin_flags(parser)
-    add_run_flags(parser, only_prints=True)
+    add_run_flags(parser, outputs=(*RUN_OUTPUTS, "csv"), only_prints=True)
+    add_allow_offline_flag(parser)
     parser.set_defaults(shows_output=True)
 
 
@@ -126,6 +135,10 @@ def _module_error(args: Namespace) -> str:
         return "--stdin is not for --module: save the data in a file, and name that in --params"
     if args.template:
         return "--template is not for --module, whose params are always rendered: omit it"
+    if args.read_only:
+        return "--read-only is not for --module, which only checks unless you add --apply: omit it"
+    if args.output == "csv":
+        return "--output csv lists the output of a command: with --module, use --output json"
     return ""
 
 
@@ -149,6 +162,7 @@ def run(args: Namespace) -> int:
         user=args.become_user or "",
         has_input=args.stdin,
         renders=args.template,
+        read_only=args.read_only,
     )
     with saved_playbook(project.folder, text) as playbook:
         request = Request(

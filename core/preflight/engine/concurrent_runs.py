@@ -4,7 +4,7 @@ Applies from other checkouts meet at each machine's lock: see ``run/target/machi
 
 A run counts while its socket listens. Its ``run_started`` names its targets, and until then its
 *claim* does. Runs that may wait or leave look and claim under one lock. An apply that yields to
-nobody, as with ``--if-busy go``, claims without the lock.
+nobody, as with ``--if-busy go``, claims without the lock. A read-only command never counts.
 
 A run *holds* its targets, except those that it is done with and those that it has *released*, which
 it does while it waits for offline targets. Each release is an empty file in the run's folder, so
@@ -88,6 +88,7 @@ class Contention:
         self._request = prepared.request
         self._targets = targets
         self._is_script = is_script
+        self._only_reads = not prepared.may_change
         self._waits_for_applies = waits_by_default(prepared.request) and not (
             is_script or prepared.warning_policy.is_ignored(Warn.TARGET_BUSY)
         )
@@ -108,7 +109,10 @@ class Contention:
         """Make the run in ``folder`` visible to others. Its socket must be listening already."""
         self._folder = folder
         targets, dry_run, is_script = self._targets, self._request.dry_run, self._is_script
-        if self._yields:
+        if self._prepared.is_read_only_command:
+            if self._yields:
+                self._others = self._look()
+        elif self._yields:
             with claiming(folder, targets, dry_run=dry_run, is_script=is_script, warn=warn):
                 self._others = self._look()
         elif not dry_run:
@@ -117,7 +121,7 @@ class Contention:
     def look_again(self, run_id: str) -> None:
         """Notice runs that began during a slow start. A run that yields looked as it claimed."""
         if not self._yields:
-            self._others = self._look("" if self._request.dry_run else run_id)
+            self._others = self._look("" if self._only_reads else run_id)
 
     def warnings(self) -> list[NamedWarning]:
         """Return one warning for each other run."""
@@ -148,7 +152,7 @@ class Contention:
         mark, project = _release_mark(self._folder, target), self._prepared.project.folder
         with _claims_lock(self._folder):
             if self._yields and mark.exists():
-                others = find_active_runs(project, [target], dry_run=self._request.dry_run)
+                others = find_active_runs(project, [target], dry_run=self._only_reads)
                 for other in without_released(self._awaited(others)):
                     if not (other.run.folder / _QUEUED_NAME).exists():
                         return other.run.run_id
@@ -187,7 +191,7 @@ class Contention:
 
     def _look(self, own_id: str = "") -> list[ActiveRun]:
         request, project = self._request, self._prepared.project.folder
-        others = find_active_runs(project, self._targets, dry_run=request.dry_run, own_id=own_id)
+        others = find_active_runs(project, self._targets, dry_run=self._only_reads, own_id=own_id)
         self._sharing = others
         if request.if_busy == "wait":
             return [other for other in others if _Hold(other).is_in_the_way(to_its_end=True)]
@@ -258,6 +262,8 @@ def find_active_runs(
     for run in runs:
         claim = run.started or _read_claim(run.folder)
         if claim is None or run.finished is not None or is_pass(run.folder):
+            continue
+        if run.started is not None and run.started.read_only:
             continue
         shared = sorted(set(targets).intersection(claim.targets))
         harmless = dry_run and claim.mode == "check"

@@ -761,6 +761,7 @@ class Engine:
             plugin_digests={} if request.bundle else plugin_digests(prepared),
             has_health=prepared.playbook.has_health,
             health_only=request.health == "only",
+            read_only=prepared.is_read_only_command,
             lacks_approved_target=bool(self._missing_approved_targets()),
         )
 

@@ -63,7 +63,7 @@ def note_settings(
         definitions={key: definitions[key] for key in handlers},
         builtin_steps=BuiltinSteps.of(playbook.main_tasks),
         has_waves=has_waves,
-        may_write=not request.dry_run,
+        may_write=prepared.may_change,
     )
 
 
@@ -161,7 +161,7 @@ def journal_entry(
     prepared: Prepared, run_id: str, user: str, changes: ChangeSettings | None
 ) -> JournalEntry | None:
     """Return what the journals of all targets say about this run, if it can change anything."""
-    if prepared.request.dry_run or prepared.request.health == "only":
+    if not prepared.may_change or prepared.request.health == "only":
         return None
     now, playbook = datetime.now(UTC), prepared.playbook
     entry = JournalEntry(at=now, written_at=now, run=run_id, user=user)

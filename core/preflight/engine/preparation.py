@@ -163,6 +163,16 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return is_script_in(runs_folder(self.project.folder), self.playbook.path)
 
     @property
+    def is_read_only_command(self) -> bool:
+        """Whether this is a one-off command that only reads, as with ``exec --read-only``."""
+        return self.is_command and all(task.read_only for task in self.playbook.tasks)
+
+    @property
+    def may_change(self) -> bool:
+        """Whether the run may change its targets."""
+        return not (self.request.dry_run or self.is_read_only_command)
+
+    @property
     def state_paths(self) -> StatePaths:
         request = self.request
         working_dir = request.folder or Path.cwd()

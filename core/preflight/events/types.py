@@ -821,6 +821,7 @@ class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):
     apply of its review would use. ``commit`` is that of the project, if it is in Git, and
     ``has_edits`` says that there were uncommitted edits.
     In a check, ``halted_at`` has the targets at which a recorded rollout has stopped.
+    ``read_only`` marks a one-off command that only reads, as with ``exec --read-only``.
     """
 
     mode: Phase
@@ -843,6 +844,12 @@ class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):
     commit: str = ""
     has_edits: bool = False
     halted_at: list[str] = []
+    read_only: bool = False
+
+    @property
+    def may_change(self) -> bool:
+        """Whether the run may change its targets."""
+        return self.mode == "apply" and not self.read_only
 
 
 class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):

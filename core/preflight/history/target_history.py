@@ -307,7 +307,7 @@ def _unread_records(
 
 def _applies_module(script: RunStarted) -> bool:
     """Return whether a one-off command may declare writes. No more of it enters the history."""
-    return script.mode == "apply" and not script.playbook.startswith("!")
+    return script.may_change and not script.playbook.startswith("!")
 
 
 def _without_confirmations(cache: _Cache) -> bytes:

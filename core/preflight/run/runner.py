@@ -81,6 +81,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     plugin_digests: dict[str, str] = {}
     has_health: bool = False
     health_only: bool = False
+    read_only: bool = False
     lacks_approved_target: bool = False
     halts: RolloutHalts = msgspec.field(default_factory=RolloutHalts)
     rollout: RolloutPlan | None = None
@@ -289,6 +290,7 @@ class Runner:
             format=RECORD_FORMAT,
             has_health=options.has_health,
             health_only=options.health_only,
+            read_only=options.read_only,
             rollout=options.rollout,
             rollout_of_apply=options.rollout_of_apply,
             halted_at=options.halted_at,

@@ -257,15 +257,15 @@ def fleet_status(
             _add_unjudged(histories.setdefault(target, TargetHistory()), sighting)
     _drop_deleted_playbooks(project, histories.values())
 
-    # Find the run that is still working on each target. Runs of watch and runs of the health
-    # checks alone do not count.
+    # Find the run that is still working on each target. Runs of watch, read-only commands and
+    # runs of the health checks alone do not count.
     active_ids: dict[str, str] = {}  # by target
     active_names: dict[str, str] = {}  # by target
     waits: dict[str, RolloutChanged | None] = {}  # by run ID
     for run in runs:
         if run.started is None or run.finished or run.started.health_only:
             continue
-        if run.run_id not in live or is_pass(run.folder):
+        if run.run_id not in live or is_pass(run.folder) or run.started.read_only:
             continue
         waits[run.run_id] = waiting_rollout(run)
         for target in run.started.targets:

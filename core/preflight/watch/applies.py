@@ -102,7 +102,7 @@ class Applies:
         run = read_run(self._folder / run_id)
         if run.started is None:
             return
-        if run.started.mode != "apply":
+        if not run.started.may_change:
             self._ignored.add(run_id)
             return
         progress = self._progress.setdefault(run_id, Progress.of(run.started))

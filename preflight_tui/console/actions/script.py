@@ -15,8 +15,13 @@ from preflight.request import Request, load_request, withheld_names
 from preflight_tui.console.actions.targets import join_names, marked_or_selected
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
-from preflight_tui.console.screens.command_prompt import CommandPrompt, script_lines
-from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.console.screens.command_prompt import (
+    CommandPrompt,
+    HowToRun,
+    confirm_script,
+    script_lines,
+)
+from preflight_tui.console.screens.dialogs import Answer
 from preflight_tui.views.tasks.grid import Row
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import one_line, plain
@@ -61,22 +66,25 @@ def _confirm(app: Console, request: Request, targets: list[str], script: str) ->
         lines.append([(back, "muted")])
     label = "Run it" if len(targets) == 1 else f"Run it on all {len(targets)}"
 
-    def run(*, become: bool = False) -> None:
+    def run(how: HowToRun) -> None:
         path = app.options.run_folder / f"command-{time_ns()}.yml"
+        text = playbook(script, selected, become=how.become, read_only=how.read_only)
         try:
-            path.write_text(playbook(script, selected, become=become), encoding="utf-8")
+            path.write_text(text, encoding="utf-8")
         except OSError as exc:
             app.notify(f"Cannot write {path}: {exc.strerror or exc}", severity="error")
             return
         app.start_run(["apply", str(path), *_arguments(request, targets)])
 
-    as_root = Answer("script.root", "Run it as root", lambda: run(become=True))
-    ChoiceDialog("Run a script", lines, Answer("script.run", label, run), as_root).open(app)
+    confirm_script(app, lines, Answer("script.run", label), run)
 
 
-def playbook(script: str, rows: Sequence[Row], *, become: bool = False) -> str:
+def playbook(
+    script: str, rows: Sequence[Row], *, become: bool = False, read_only: bool = False
+) -> str:
     """Return a playbook that passes ``script`` verbatim to each target's shell."""
-    return ad_hoc_playbook([script], {_is_windows(row) for row in rows}, become=become)
+    is_windows = {_is_windows(row) for row in rows}
+    return ad_hoc_playbook([script], is_windows, become=become, read_only=read_only)
 
 
 def _shells(rows: Sequence[Row]) -> list[Parts]:

@@ -17,8 +17,13 @@ from preflight_tui.console.external import run_command_line
 from preflight_tui.console.home.job_keys import Jobs
 from preflight_tui.console.home.launch import cautions, describe_targets, scope_line
 from preflight_tui.console.home.session import Session
-from preflight_tui.console.screens.command_prompt import CommandPrompt, script_lines
-from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.console.screens.command_prompt import (
+    CommandPrompt,
+    HowToRun,
+    confirm_script,
+    script_lines,
+)
+from preflight_tui.console.screens.dialogs import Answer
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain, plain_output
@@ -30,19 +35,18 @@ def ask_command(home: Session, names: Sequence[str]) -> None:
     """Prompt for a script, and after a confirmation run it as ``exec`` does."""
     app, subject = home.app, describe_targets(names)
 
+    def run(script: str, how: HowToRun) -> None:
+        flags = ["--become"] if how.become else []
+        flags += ["--read-only"] if how.read_only else []
+        app.start_run(["exec", *flags, *home.target_args(names, by_name=True), "--", script])
+
     def submitted(text: str | None) -> None:
         if script := (text or "").strip():
-            command = [*home.target_args(names, by_name=True), "--", script]
-            run = partial(app.start_run, ["exec", *command])
-            run_as_root = partial(app.start_run, ["exec", "--become", *command])
-            answers = [
-                Answer("dialog.yes", f"Run it on {subject}", run),
-                Answer("script.root", "Run it as root", run_as_root),
-            ]
             listing = script_lines(script) if "\n" in script else []
             scope = scope_line(home, "This script" if listing else plain(script), names)
             lines = [scope, *cautions(home, names), *listing]
-            ChoiceDialog("Run a script", lines, *answers).open(app)
+            yes = Answer("dialog.yes", f"Run it on {subject}")
+            confirm_script(app, lines, yes, partial(run, script))
 
     app.push_screen(CommandPrompt(subject, home.folder), submitted)
 

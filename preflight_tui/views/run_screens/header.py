@@ -50,11 +50,11 @@ def title(
     run = store.grid.run
     if run is None:
         return [Item([(" preflight ", "brand")]), Item([("waiting for the run", "muted")])], []
-    mode = "APPLY" if run.mode == "apply" else "CHECK"
+    mode, style = ("READ-ONLY", "check") if run.read_only else (run.mode.upper(), run.mode)
     left = [
         Item([(" preflight ", "brand")], 1),
         Item([(plain(run.playbook) or "playbook", "bold")], elastic=True),
-        Item([(f" {mode} ", f"mode-{run.mode}")]),
+        Item([(f" {mode} ", f"mode-{style}")]),
     ]
     if state := run_state(store, live=live):
         left.append(Item(state))

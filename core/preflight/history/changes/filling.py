@@ -40,7 +40,7 @@ def fill_change_list(
     ``ending`` is the ID of this process's run, once all its tasks have ended. If the list
     ``is_awaited`` by a reader, it also gets the finished tasks of the runs in progress.
     """
-    applies = [run for run in runs if run.started and run.started.mode == "apply"]
+    applies = [run for run in runs if run.started and run.started.may_change]
     if not applies:
         return ""
     known = _read_extents(project)
@@ -80,7 +80,7 @@ def needed_by_change_list(project: Path) -> Callable[[PastRun], bool]:
     extents = _read_extents(project)
 
     def is_needed(run: PastRun) -> bool:
-        is_apply = run.started is not None and run.started.mode == "apply"
+        is_apply = run.started is not None and run.started.may_change
         return is_apply and extents.get(_key(run)) != _WHOLE
 
     return is_needed

@@ -71,6 +71,7 @@ def ad_hoc_playbook(
     user: str = "",
     has_input: bool = False,
     renders: bool = False,
+    read_only: bool = False,
 ) -> str:
     """Return a playbook that runs ``command`` in each target's shell.
 
@@ -79,6 +80,7 @@ def ad_hoc_playbook(
     does not apply to Windows, where a remote administrator is elevated already. ``user`` is
     another account to become, which fails there, as does a command that ``has_input``. If it
     ``renders``, the command is a template, in which each of several words stays one argument.
+    ``read_only`` is the operator's word that the command changes nothing.
     """
     import yaml  # deferred: the console rarely needs it
 
@@ -99,10 +101,14 @@ def ad_hoc_playbook(
     }
     if user:
         posix["become"] = become_as(user)
+    if read_only:
+        posix["read_only"] = True
     if user or has_input:
         del windows["powershell"]
         refusal = NO_USER_ON_WINDOWS if user else NO_INPUT_ON_WINDOWS
         windows["assert"] = {"that": False, "fail_msg": refusal}
+    elif read_only:
+        windows["read_only"] = True
     tasks: list[object] = [windows if is_windows == {True} else posix]
     if is_windows not in ({True}, {False}):
         tasks = [{**posix, "when": f"not ({_IS_WINDOWS})"}, {**windows, "when": _IS_WINDOWS}]

@@ -90,6 +90,10 @@ def sink_for(
         from preflight_tui.command.shared.formats.junit import junit_sink
 
         return junit_sink(out)
+    if args.output == "csv":
+        from preflight_tui.command.shared.formats.answer_table import AnswerTable
+
+        return AnswerTable(out)
     colour, quiet = use_colour(sys.stdout, args.color), getattr(args, "quiet", False)
     lines: int | None = getattr(args, "max_fail_lines", None)
     if not (quiet or args.verbose or args.debug or is_replay) and _is_watched():

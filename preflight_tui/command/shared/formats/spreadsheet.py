@@ -25,14 +25,25 @@ _PART_OF_VALUE = re.compile(
 _VALUE_CHARS = re.compile(r"[\w .,:/%$€£()+-]{1,255}")  # 255: Excel's limit for text in a formula
 
 
+class Lines(tuple[str, ...]):
+    """A cell that keeps its line breaks, which become spaces in ordinary text."""
+
+    __slots__ = ()
+
+
 def print_csv(names: Sequence[str], rows: Iterable[Mapping[str, object]]) -> None:
-    """Print rows under their column names. Without the byte order mark, Excel misreads UTF-8."""
+    """Print rows under their column names."""
+    sys.stdout.flush()
+    sys.stdout.buffer.write(encode_csv(names, rows))
+
+
+def encode_csv(names: Sequence[str], rows: Iterable[Mapping[str, object]]) -> bytes:
+    """Return rows under their column names. Without the byte order mark, Excel misreads UTF-8."""
     text = io.StringIO()
     writer = csv.writer(text)
     writer.writerow(map(_cell, names))
     writer.writerows([_cell(row.get(name)) for name in names] for row in rows)
-    sys.stdout.flush()
-    sys.stdout.buffer.write(text.getvalue().encode("utf-8-sig", "replace"))
+    return text.getvalue().encode("utf-8-sig", "replace")
 
 
 def _cell(value: object) -> str:
@@ -42,8 +53,12 @@ def _cell(value: object) -> str:
         return value.astimezone().strftime("%Y-%m-%d %H:%M")
     if isinstance(value, int | float):
         return str(value)
-    text = escape_controls(" ".join(str(value).splitlines()))
-    return f'="{text}"' if _would_be_converted(text) else _FORMULA_START.sub("'", text)
+    lines = value if isinstance(value, Lines) else [str(value)]
+    texts = [escape_controls(" ".join(line.splitlines())) for line in lines]
+    if len(texts) == 1 and _would_be_converted(texts[0]):
+        return f'="{texts[0]}"'
+    # Where Excel splits at semicolons, it misses the quotation marks, and each line starts a row.
+    return "\n".join(_FORMULA_START.sub("'", text) for text in texts)
 
 
 def _would_be_converted(text: str) -> bool:
