@@ -37,6 +37,7 @@ from preflight.project.inventory.loader import Project
 from preflight.project.inventory.variable_files import Layer
 from preflight.project.rollout import RolloutOptions
 from preflight.records.apps import App, AppList
+from preflight.records.columns import Columns
 from preflight.records.gallery import Gallery, Screenshot
 from preflight.records.last_seen import Sighting
 from preflight.records.run_folders import PastRun
@@ -178,6 +179,22 @@ def _museum() -> Overview:
     return Overview(project=project, targets=targets, playbooks=[*map(Path, _REPORTS)], runs=runs)
 
 
+def _fleet_with_facts() -> Overview:
+    overview = fleet(200)
+    overview.project = msgspec.structs.replace(overview.project, facts={"celsius": "sensors"})
+    for number, status in enumerate(overview.targets):
+        used = 5 + number * 37 % 229
+        disk = {"path": "/srv", "total_gb": 240, "used_gb": used, "free_gb": 240 - used}
+        facts = {"disks": [disk], "memory": {"available_gb": number * 7 % 120 / 10}}
+        sighting = msgspec.structs.replace(
+            status.sighting,
+            raw_facts=msgspec.Raw(msgspec.json.encode(facts)),
+            own_facts={"celsius": str(38 + number % 31)},
+        )
+        overview.targets[number] = msgspec.structs.replace(status, sighting=sighting)
+    return overview
+
+
 def _broken() -> Overview:
     message = "unknown key 'adress'; did you mean 'address'?"
     problem = Problem(message, file="museum/preflight.yml", line=12)
@@ -189,6 +206,7 @@ HOME_SCENES = {
     "fleet-3": partial(fleet, 3),
     "fleet-24": partial(fleet, 24),
     "fleet-200": partial(fleet, 200),
+    "fleet-facts": _fleet_with_facts,
     "plain-fleet": partial(fleet, 10, has_exhibits=False),
     "broken-project": _broken,
     "no-project": lambda: Overview(project=Project(folder=Path("museum")), exists=False),
@@ -356,6 +374,9 @@ class _FixedSession(Session):
 
     async def reload(self, *, force: bool = True) -> None:
         """Keep the scene."""
+
+    def keep_columns(self, columns: Columns) -> None:
+        """Store nothing."""
 
     def validate_playbooks(self) -> None:
         """Use the scene's results."""

@@ -46,10 +46,11 @@ class Shot(NamedTuple):
 
 
 _LARGE_SCENES = {"large-grid": large_grid, "silent-fleet": silent_fleet, "answers": fleet_answers}
+_THREE_COLUMNS = ("C", "space", "down", "space", *"avail", "space", "enter")
 _OPEN_LOG = ("F", *"unhealthy", "enter", "m", "l", "enter")
 SHOTS: dict[str, Shot] = {
     "home": Shot("museum", (150, 40), ("down",) * 4),
-    "home-wide": Shot("museum", (160, 45), ("s", "down", "down")),
+    "home-wide": Shot("museum", (160, 45), ("s", "down", "enter", "down", "down")),
     "home-medium": Shot("museum", (120, 35), ("down", "down")),
     "home-wall-small": Shot("museum", SMALL, ("v",)),
     "home-wall-medium": Shot("museum", (120, 35), ("v", "right")),
@@ -63,6 +64,9 @@ SHOTS: dict[str, Shot] = {
     "home-help": Shot("museum", SMALL, ("question_mark",)),
     "home-small": Shot("museum", SMALL, ("space", "down")),
     "home-target": Shot("museum", SMALL, ("down", "down", "enter")),
+    "home-sort": Shot("fleet-facts", SMALL, ("s", "down", "down")),
+    "home-columns-pick": Shot("fleet-facts", SMALL, ("C", "space", "down", "space")),
+    "home-columns": Shot("fleet-facts", SMALL, (*_THREE_COLUMNS, "s", *"disk", "enter")),
     "home-playbooks": Shot("museum", SMALL, ("2",)),
     "home-apply": Shot(
         "museum", SMALL, ("F", *"sig", "enter", "a", "F", *"nage-01", "enter", "2", "A")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import sys
 from argparse import SUPPRESS, ArgumentParser, Namespace
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import cast
@@ -25,6 +25,7 @@ from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
 from preflight.fetch.follow import last_lines
 from preflight.interfaces.target import Target
+from preflight.parsing.nested import dotted_leaves
 from preflight.parsing.suggest import did_you_mean
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
@@ -169,7 +170,7 @@ def known_facts(own_facts: Collection[str]) -> list[str]:
     """Return the names for ``--fact`` that are known without asking a target."""
     from preflight.templating.references import KNOWN_KEYS  # it imports Jinja
 
-    groups = dict(_leaves("facts", KNOWN_KEYS["facts"]))
+    groups = dict(dotted_leaves("facts", KNOWN_KEYS["facts"]))
     known = [key.removeprefix("facts.") for key in groups if key != "facts.own"]
     return [*known, *(f"own.{each}" for each in own_facts)]
 
@@ -199,7 +200,7 @@ def _chosen_facts(facts: _Facts, chosen: Sequence[str]) -> _Facts:
 
 
 def _flattened(facts: Mapping[str, object]) -> dict[str, object]:
-    return {key: leaf for name, value in facts.items() for key, leaf in _leaves(name, value)}
+    return {key: leaf for name, value in facts.items() for key, leaf in dotted_leaves(name, value)}
 
 
 def _cell(value: object) -> str:
@@ -225,24 +226,9 @@ def _print_csv(targets: list[str], facts: _Facts, errors: dict[str, PreflightErr
         row["error"] = errors[target].message if target in errors else None
         for name, value in facts.get(target, {}).items():
             if name != "env":
-                row.update(_leaves(f"facts.{name}" if name in row else name, value))
+                row.update(dotted_leaves(f"facts.{name}" if name in row else name, value))
         rows.append(row)
     print_csv([*dict.fromkeys(name for row in rows for name in row)], rows)
-
-
-def _leaves(name: str, value: object) -> Iterator[tuple[str, object]]:
-    """Flatten a fact into dotted names. A list of plain values stays in one cell."""
-    if isinstance(value, dict):
-        for key, child in cast("dict[object, object]", value).items():
-            yield from _leaves(f"{name}.{key}", child)
-    elif isinstance(value, list):
-        items = cast("list[object]", value)
-        if any(isinstance(item, dict | list) for item in items):
-            yield from _leaves(name, dict(enumerate(items)))
-        elif items:
-            yield name, ", ".join(map(str, items))
-    else:
-        yield name, value
 
 
 def _mask_environment(facts: dict[str, object], *, shows_values: bool) -> dict[str, object]:

@@ -7,6 +7,7 @@ from Enter until its result is on the terminal, for a run on ``_RUN_TARGETS`` ta
 
 ``python -m tests.bench.home wall`` measures an idle wall of four SSH machines, beside 0.10.0.
 ``python -m tests.bench.home memory`` measures what refreshes leave behind.
+``python -m tests.bench.home columns`` times keys with 200 machines and three facts as columns.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ from pathlib import Path
 from PIL import Image
 
 from preflight.history.target_history import summary_path
+from preflight.records.columns import Columns, save_columns
 from preflight.records.last_seen import last_seen_path
 from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
 from tests.support.bench_run import GOAL_MISSED
@@ -195,6 +197,42 @@ def memory() -> int:
     return GOAL_MISSED if any(each[-1] > 1.05 * each[0] for each in (totals, child)) else 0
 
 
+def columns() -> int:
+    """Return 3 if a kind of key takes over 50 ms, in the median, with three facts as columns."""
+    with tempfile.TemporaryDirectory() as name:
+        folder, times = Path(name), dict[str, list[float]]()
+        _write_fleet(folder, _RUN_TARGETS, 10)
+        sightings = json.loads(last_seen_path(folder).read_text())
+        for number, sighting in enumerate(sightings.values()):
+            sighting["facts"]["disks"] = [{"path": "/", "used_gb": number, "free_gb": 9}]
+            sighting["own_facts"] = {"celsius": str(number * 7 % 90)}
+        last_seen_path(folder).write_text(json.dumps(sightings))
+        facts = ("fullest_disk", "own.celsius", "memory.available_gb")
+        save_columns(folder, Columns(facts=facts, order="own.celsius"))
+        with _home(folder) as terminal:
+
+            def press(kind: str, keys: str, text: str) -> None:
+                times.setdefault(kind, []).append(_time_until(terminal, keys, text) * 1000)
+                _drain(terminal, 0.2)
+
+            _time_until(terminal, "", "would change")
+            _drain(terminal, 2)
+            for number in range(1, _KEYS):
+                press("mark", " ", f"{number} marked")
+                press("move", "j", "kiosk-")
+            for turn in range(_STARTS):
+                press("open the sort dialog", "s", "Sort by")
+                _time_until(terminal, "celsius", "1 listed")
+                _drain(terminal, 0.2)
+                press("sort", "\r", "↑celsius" if turn % 2 else "↓celsius")
+            press("open the filter", "F", "filter:")
+            for at, key in enumerate(query := "celsius>40"):
+                press("type a filter", key, f": {query[: at + 1]})")
+    for kind, each in times.items():
+        print(f"{kind}: median {statistics.median(each):.0f} ms, slowest {max(each):.0f} ms")
+    return GOAL_MISSED if any(statistics.median(each) > 50 for each in times.values()) else 0
+
+
 def main(targets: int = 1000, runs: int = 100) -> int:
     """Print the figures and return 3 if one exceeds its bound."""
     with tempfile.TemporaryDirectory() as first, tempfile.TemporaryDirectory() as second:
@@ -215,7 +253,13 @@ def main(targets: int = 1000, runs: int = 100) -> int:
         steps: list[tuple[str, str]] = []
         for number in range(1, min(_KEYS, targets)):
             steps += [(" ", f"{number} marked"), ("j", f"kiosk-{number:04} ·")]
-        steps += [("4", "Runs ("), ("1", "Machines ("), ("s", "inventory order"), ("F", "filter:")]
+        steps += [
+            ("4", "Runs ("),
+            ("1", "Machines ("),
+            ("s", "Sort by"),
+            ("inv\r", "inventory order ·"),
+        ]
+        steps += [("F", "filter:")]
         steps += [(key, f": {'kiosk'[: at + 1]})") for at, key in enumerate("kiosk")]
         steps += [("\r", "mark all")]
         with _home(fleet) as terminal:
@@ -245,5 +289,5 @@ def main(targets: int = 1000, runs: int = 100) -> int:
 
 
 if __name__ == "__main__":
-    named = {"wall": wall, "memory": memory}.get("".join(sys.argv[1:]))
+    named = {"wall": wall, "memory": memory, "columns": columns}.get("".join(sys.argv[1:]))
     sys.exit(named() if named else main(*map(int, sys.argv[1:])))

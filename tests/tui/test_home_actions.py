@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from textual.events import Paste
 
 from preflight.events import RolloutChanged
+from preflight.records.columns import INVENTORY_ORDER, Columns
 from preflight.status.answers import condition_of, configuration_of
 from preflight_tui.console.actions.palette import Palette
 from preflight_tui.console.app import ConsoleApp
@@ -46,7 +47,7 @@ def _project(tmp_path, monkeypatch):
 @pytest.fixture
 def museum():
     app = FixedHome("museum", Options())
-    app.home.choices.worst_first = False
+    app.home.choices.columns = Columns(order=INVENTORY_ORDER)
     app.started = []
     app.start_run = app.started.append
     return app

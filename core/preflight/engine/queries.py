@@ -199,8 +199,9 @@ async def gather_facts(
                 facts = await collect_facts(target, custom_facts, failures.__setitem__)
                 last_seen.record_facts(host.name, facts)
                 if custom_facts:
+                    stored = storable_facts(facts["own"], host, secrets)
+                    last_seen.record_own_facts(host.name, stored)
                     mask = Secrets([*secrets, *host_secrets(host)]).mask
-                    last_seen.record_own_facts(host.name, _storable(facts["own"], mask))
                     for message in failures.values():
                         text = f"{host.name}: {mask(message)}"
                         warn(Warn.CUSTOM_FACT_FAILED.saying(text, is_advisory=True))
@@ -222,8 +223,9 @@ async def gather_facts(
     return [(host, task.result()) for host, task in zip(hosts, tasks, strict=True)]
 
 
-def _storable(own_facts: object, mask: Callable[[str], str]) -> dict[str, str | None]:
+def storable_facts(own_facts: object, host: Host, secrets: Sequence[str]) -> dict[str, str | None]:
     """Shorten the custom facts, and hide what is or looks like a secret."""
+    mask = Secrets([*secrets, *host_secrets(host)]).mask
     stored: dict[str, str | None] = {}
     for name, value in as_dict(own_facts).items():
         if not isinstance(value, str):

@@ -77,3 +77,18 @@ class TextJoiner:
         if id(value) not in self._cache:
             self._cache[id(value)] = (value, "\n".join(texts_in(value)))
         return self._cache[id(value)][1]
+
+
+def dotted_leaves(name: str, value: object) -> Iterator[tuple[str, object]]:
+    """Flatten a fact into dotted names. A list of plain values stays in one cell."""
+    if isinstance(value, dict):
+        for key, child in cast("dict[object, object]", value).items():
+            yield from dotted_leaves(f"{name}.{key}", child)
+    elif isinstance(value, list):
+        items = cast("list[object]", value)
+        if any(isinstance(item, dict | list) for item in items):
+            yield from dotted_leaves(name, dict(enumerate(items)))
+        elif items:
+            yield name, ", ".join(map(str, items))
+    else:
+        yield name, value

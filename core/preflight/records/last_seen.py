@@ -1,8 +1,8 @@
 """The last contact with each target of a project, cached in one file.
 
 Runs, ``facts`` and ``screenshot`` record its time and error, the system, and the MAC address.
-``facts`` adds the facts, except for ``env``. It masks the custom facts, which have their own time,
-since the home screen refreshes only the others.
+``facts`` adds the facts, except for ``env``. It masks the custom facts, which have their own times,
+since the home screen refreshes only those that it shows as columns.
 
 The cache outlives the run records. Failing to read or write it never fails a command.
 
@@ -85,6 +85,7 @@ class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     raw_facts: msgspec.Raw = msgspec.field(default=_NO_FACTS, name="facts")
     own_facts_at: str = ""
     own_facts: dict[str, str | None] = {}
+    own_fact_times: dict[str, str] = {}  # of those that were read after ``own_facts_at``
 
     @property
     def facts(self) -> dict[str, object]:
@@ -143,6 +144,17 @@ def _keep_new_applies(
     if lines := [msgspec.json.encode(pair) for pair in found if pair not in kept]:
         with _found_applies_path(project).open("ab") as file:
             file.write(b"\n".join([b"", *lines]))  # a full disk may have cut the last line
+
+
+def _updated(previous: Sighting, fields: Mapping[str, object]) -> Sighting:
+    new = msgspec.structs.replace(previous, **fields)
+    if not fields.get("own_fact_times"):
+        return new
+    return msgspec.structs.replace(
+        new,
+        own_facts=previous.own_facts | new.own_facts,
+        own_fact_times=previous.own_fact_times | new.own_fact_times,
+    )
 
 
 class LastSeenRecorder:
@@ -229,7 +241,12 @@ class LastSeenRecorder:
 
     def record_own_facts(self, target: str, masked: Mapping[str, str | None]) -> None:
         """Record a target's custom facts, in which the caller has masked the secrets."""
-        self._update(target, own_facts_at=timestamp(), own_facts=dict(masked))
+        self._update(target, own_facts_at=timestamp(), own_facts=dict(masked), own_fact_times={})
+
+    def record_some_own_facts(self, target: str, masked: Mapping[str, str | None]) -> None:
+        """Like :meth:`record_own_facts`, but keep the other custom facts, with their times."""
+        times = dict.fromkeys(masked, timestamp())
+        self._update(target, own_facts=dict(masked), own_fact_times=times)
 
     def save(self) -> None:
         """Merge the new contacts into the file, keeping those of concurrent commands."""
@@ -249,7 +266,7 @@ class LastSeenRecorder:
                     address, now = self.addresses.get(target, ""), str(fields.get("checked_at", ""))
                     previous = sightings.get(target, Sighting()).at(address, now)
                     fields["address"] = address or previous.address
-                    sightings[target] = msgspec.structs.replace(previous, **fields)
+                    sightings[target] = _updated(previous, fields)
                 atomic_write(path, msgspec.json.encode(sightings))
         except (OSError, UnicodeEncodeError) as exc:
             _log.debug("cannot save %s: %s", path, exc)

@@ -294,6 +294,7 @@ class Live:
             is_visible=is_visible,
             is_asked=is_asked,
             may_wake=is_asked,
+            facts=home.choices.columns.facts,
         )
         await self._carry_out(order, "The machines were not refreshed")
         self._answering.discard(name)

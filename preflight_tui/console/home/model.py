@@ -17,6 +17,7 @@ from preflight.project.inventory.hosts import LOCALHOST
 from preflight.project.inventory.loader import Project, find_project
 from preflight.project.playbook.discovery import find_playbooks
 from preflight.project.root import CONFIG_NAME, project_folder
+from preflight.records.columns import Columns
 from preflight.records.last_seen import last_seen_path
 from preflight.records.run_folders import is_refresh, runs_folder
 from preflight.run.link.protocol import is_listening
@@ -36,7 +37,8 @@ class Choices(msgspec.Struct):
     changes_of_fleet: bool = False
     """Whether the changes tab shows all machines although it was opened for some."""
     marked: set[str] = set()
-    worst_first: bool = True
+    columns: Columns = Columns()
+    """Unlike the other choices, this one is stored."""
     cursors: dict[str, str] = {}
     """The row that a tab selects when it is next shown."""
     tags: dict[str, list[str]] = {}

@@ -35,6 +35,7 @@ from preflight.history.findings import Assessment
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import host_selector
 from preflight.records.apps import AppList, read_apps
+from preflight.records.columns import Columns, read_columns, save_columns
 from preflight.records.gallery import Gallery, Screenshot
 from preflight.secrets.readable import project_secrets
 from preflight.status.assessment_process import assess_in_child
@@ -289,7 +290,7 @@ class Session:
     async def move_to(self, folder: Path) -> None:
         """Make another project's folder the working directory, and show that project."""
         os.chdir(folder)
-        self._start_folder, self.choices = folder, Choices()
+        self._start_folder, self.choices = folder, Choices(columns=read_columns(folder))
         self.apps, self.logs = read_apps(folder), {}
         self.live.stop()
         await self.reload()
@@ -325,13 +326,19 @@ class Session:
     def listed_targets(self) -> list[TargetStatus]:
         """Return the targets that pass the filter, in display order."""
         targets, choices = self.overview.targets, self.choices
-        wanted = targets, choices.query, choices.worst_first
+        wanted = targets, choices.query, choices.columns
         if self._listed_for != wanted:
             self._listed_for = wanted
-            self._listed = fleet.matching(targets, choices.query)
-            if choices.worst_first:
-                self._listed = self.order.arrange(self._listed)  # too slow for every key press
+            listed = fleet.matching(targets, choices.query, choices.columns.facts)
+            self._listed = self.order.arrange(listed, choices.columns)  # too slow for every key
         return self._listed
+
+    def keep_columns(self, columns: Columns) -> None:
+        """Store the operator's choice for the next start of the console."""
+        try:
+            save_columns(self.folder, columns)
+        except OSError as exc:
+            self.app.notify(f"This choice cannot be remembered: {exc}", severity="warning")
 
     def statuses(self, names: Sequence[str]) -> list[TargetStatus]:
         wanted = set(names)
@@ -346,7 +353,9 @@ class Session:
         """Return the marked targets, or else those that pass the filter, in inventory order."""
         if self.choices.marked:  # removing the marked hosts must not select all the others
             return self.marked_names()
-        listed = fleet.matching(self.overview.targets, self.choices.query)
+        listed = fleet.matching(
+            self.overview.targets, self.choices.query, self.choices.columns.facts
+        )
         return [status.host.name for status in listed]
 
     def in_service(self, names: Sequence[str], *, is_picked: bool = True) -> list[str]:

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from preflight.parsing.source import pause_collector
+from preflight.records.columns import read_columns
 from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.home.live import Live
 from preflight_tui.console.home.model import load_overview
@@ -53,4 +54,6 @@ SCREENS: dict[str, Callable[[], BaseScreen]] = {
 def open_project(app: Console, jobs: Jobs) -> Session:
     """Load the project of the working directory."""
     with pause_collector():
-        return Session(app, jobs, load_overview(Path.cwd(), quick=True), SCREENS, Live)
+        home = Session(app, jobs, load_overview(Path.cwd(), quick=True), SCREENS, Live)
+    home.choices.columns = read_columns(home.folder)
+    return home

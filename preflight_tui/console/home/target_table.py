@@ -7,11 +7,13 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
+from preflight.records.columns import Columns
 from preflight.records.gallery import Screenshot
 from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight.status.state import State, state_of
 from preflight.status.targets import TargetStatus
 from preflight_tui.views.status import apps, fleet
+from preflight_tui.views.status.fact_columns import headings_of, known_values
 from preflight_tui.views.status.verdict import verdict_of
 from preflight_tui.views.text.cells import aligned, cell_width, fit_width
 from preflight_tui.views.text.parts import Part, Parts
@@ -22,8 +24,10 @@ _PREFIX_WIDTH = 3  # the mark, the health's symbol and a space
 _MIN_NAME_WIDTH = 8
 _MIN_REASON_WIDTH = 6  # long names are shortened to leave this much
 _MAX_COLUMN_WIDTH = 24
+_MIN_FACT_WIDTH = 7
 _AGE_WIDTH = 3
 _NARROW = 100
+_NO_FACTS = Columns()
 
 
 @dataclass(frozen=True)
@@ -92,10 +96,26 @@ def _columns(targets: Sequence[TargetStatus], width: int) -> list[_Column]:
     ]
 
 
-class TargetTable:
-    """Shares ``width`` cells between the columns. Names come first, then answers and reasons."""
+def _fact_column(fact: str, heading: str, chosen: Columns) -> _Column:
+    def cell(status: TargetStatus, _now: float) -> Part:
+        value = known_values(status).get(fact)
+        if not value:
+            return "?" if value is None else "-", "muted"
+        return one_line(value), "" if status.reachable else "muted"
 
-    def __init__(self, targets: Sequence[TargetStatus], width: int, now: float) -> None:
+    arrow = "↓" if chosen.is_descending else "↑"
+    return _Column((arrow if fact == chosen.order else "") + plain(heading), cell)
+
+
+class TargetTable:
+    """Shares ``width`` cells between the columns.
+
+    Names come first, then health and playbooks, then the ``chosen`` facts, and then the reasons.
+    """
+
+    def __init__(
+        self, targets: Sequence[TargetStatus], width: int, now: float, chosen: Columns = _NO_FACTS
+    ) -> None:
         columns = _columns(targets, width)
         answers = _health_column(targets).width + _PLAYBOOKS.width + 3 * len(_GAP)
         max_name_width = max(_MIN_NAME_WIDTH, width - _PREFIX_WIDTH - answers - _MIN_REASON_WIDTH)
@@ -104,12 +124,45 @@ class TargetTable:
         self._names = dict(zip(names, cells, strict=True))
         self._reason_width = width - _PREFIX_WIDTH - cell_width(self._heading) - len(_GAP)
         widths: dict[_Column, int] = {}
-        for column in sorted(columns, key=lambda column: column.reason_width):
-            if needed := self._width_of(column, targets, now):
+
+        def add(column: _Column, needed: int) -> None:
+            if needed:
                 widths[column] = needed
                 self._reason_width -= needed + len(_GAP)
-        self._columns = [(column, widths[column]) for column in columns if column in widths]
-        self._has_reasons = any(state_of(status) is not State.IN_ORDER for status in targets)
+
+        by_importance = sorted(columns, key=lambda column: column.reason_width)
+        for column in (each for each in by_importance if not each.reason_width):
+            add(column, self._width_of(column, targets, now))
+        facts = self._fit_facts(chosen, targets, now)
+        for column, needed in facts.items():
+            add(column, needed)
+        for column in (each for each in by_importance if each.reason_width):
+            add(column, self._width_of(column, targets, now))
+
+        self.hidden_facts = len(chosen.facts) - len(facts)
+        """How many of the chosen facts have no room."""
+        self._columns = [(each, widths[each]) for each in (*columns, *facts) if each in widths]
+        if facts and self._reason_width < _MIN_REASON_WIDTH:
+            self._reason_width = 0
+        has_problems = any(state_of(status) is not State.IN_ORDER for status in targets)
+        self._has_reasons = has_problems and self._reason_width > 0
+
+    def _fit_facts(
+        self, chosen: Columns, targets: Sequence[TargetStatus], now: float
+    ) -> dict[_Column, int]:
+        """Narrow the widest facts until all fit. If that fails, leave out the last ones."""
+        room = self._reason_width + len(_GAP)
+        count = max(0, room // (_MIN_FACT_WIDTH + len(_GAP)))
+        kept = sorted(chosen.facts, key=lambda fact: fact != chosen.order)[:count]
+        widths: dict[_Column, int] = {}
+        for fact, heading in headings_of(chosen.facts).items():
+            if fact in kept:
+                column = _fact_column(fact, heading, chosen)
+                texts = {column.title, *(column.cell(status, now)[0] for status in targets)}
+                widths[column] = min(max(map(cell_width, texts)), _MAX_COLUMN_WIDTH)
+        while widths and sum(widths.values()) + len(_GAP) * len(widths) > room:
+            widths[max(widths, key=widths.__getitem__)] -= 1
+        return widths
 
     def _width_of(self, column: _Column, targets: Sequence[TargetStatus], now: float) -> int:
         """Return 0 for a column that nobody fills, or that does not fit."""

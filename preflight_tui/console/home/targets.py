@@ -9,6 +9,7 @@ from typing import ClassVar
 from textual.widget import Widget
 
 from preflight.project.root import CONFIG_NAME
+from preflight.records.columns import WORST_FIRST, Columns
 from preflight.status.targets import TargetStatus
 from preflight_tui.console.home import apps, fetch_files, target_tools
 from preflight_tui.console.home.base import HomeScreen
@@ -23,10 +24,12 @@ from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.frame import TIP_LINES
+from preflight_tui.views.status.fact_columns import known_values
 from preflight_tui.views.text.parts import LazyLines, Parts
 from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import pluralize
 
-_FILTER_HINT = "offline, failed, pending, group:NAME, os:NAME, a name; !word"
+_FILTER_HINT = "offline, failed, group:NAME, os:NAME, COLUMN>90, a name; !word"
 _MARGIN = 4  # the borders and the cursor
 _BAR_LINES = 4
 _FRAME_LINES = 3  # the borders and the heading
@@ -49,7 +52,6 @@ class TargetsScreen(HomeScreen):
         "home.add": "add",
         "nav.open": "details",
         "home.wake": "wake",
-        "home.sort": "sort",
         "home.edit": "edit",
     }
     DEFAULT_CSS = """
@@ -104,8 +106,13 @@ class TargetsScreen(HomeScreen):
         count = f"{len(targets)} of {total}: {plain(choices.query)}" if choices.query else total
         marked = home.marked_names()
         notes = [f"{len(marked)} marked"] if marked else []
-        notes += [] if choices.worst_first else ["inventory order"]
-        self.list_pane.frame(f"Machines ({count})", " · ".join(notes))
+        if (order := choices.columns.order) not in (WORST_FIRST, *choices.columns.facts):
+            notes.append(order)
+        if table.hidden_facts:
+            notes.append(f"no room for {pluralize(table.hidden_facts, 'column')}")
+        hint = self.list_pane.hint
+        hints = [hint("home.sort", "sort"), hint("home.columns", "columns")]
+        self.list_pane.frame(f"Machines ({count})", " · ".join(notes), hints)
 
     def _choose(self) -> str:
         """Return the target under the cursor, which stays with it from now on."""
@@ -118,9 +125,10 @@ class TargetsScreen(HomeScreen):
 
     def _fit_table(self) -> TargetTable:
         width, targets = self.home.app.size.width, self.home.overview.targets
-        if self._table_for != (width, targets):
-            self._table_for = width, targets
-            self._table = TargetTable(targets, width - _MARGIN, self.home.now())
+        columns = self.home.choices.columns
+        if self._table_for != (width, targets, columns):
+            self._table_for = width, targets, columns
+            self._table = TargetTable(targets, width - _MARGIN, self.home.now(), columns)
         return self._table
 
     def show_detail(self) -> None:
@@ -238,10 +246,34 @@ class TargetsScreen(HomeScreen):
         self.show()
 
     def action_sort(self) -> None:
-        """Switch between inventory order and worst first."""
-        self.home.choices.worst_first ^= True
+        """Ask what to sort the list by, and go to its first row."""
+        from preflight_tui.console.home.column_pickers import pick_order  # slow import
+
+        def sort(columns: Columns) -> None:
+            self._show_columns(columns)
+            self._has_chosen = False  # so the cursor stays on top while values arrive
+            self.list_pane.action_edge(-1)
+
+        pick_order(self.home, sort)
+
+    def action_columns(self) -> None:
+        """Ask which facts the list shows."""
+        from preflight_tui.console.home.column_pickers import pick_columns  # slow import
+
+        pick_columns(self.home, self._show_columns)
+
+    def _show_columns(self, columns: Columns) -> None:
+        home = self.home
+        added = set(columns.facts).difference(home.choices.columns.facts)
+        home.choices.columns = columns
+        home.keep_columns(columns)
+        if added and home.live.names:
+            home.live.hurry(home.live.names)
+        elif added:
+            is_known = any(added <= known_values(each).keys() for each in home.overview.targets)
+            state = "These are the last known values; " if is_known else "No value is known yet; "
+            home.app.toast([(state, ""), key_hint(home.app, "home.refresh", "reads them.")])
         self.show()
-        self.list_pane.action_edge(-1)
 
     async def action_edit(self) -> None:
         await self.home.edit(self.home.folder / CONFIG_NAME)

@@ -308,7 +308,8 @@ TABLE: tuple[Key, ...] = (
     Key(
         "home.find", "slash", "filter_targets", "filter or search the list", "targets runs changes"
     ),
-    Key("home.sort", "s", "sort", "sort: worst first, inventory order", "targets"),
+    Key("home.sort", "s", "sort", "sort: worst first, by fullest disk, or by any fact", "targets"),
+    Key("home.columns", "C", "columns", "show facts as columns, such as disk space", "targets"),
     Key(
         "home.edit",
         "E,e",

@@ -517,13 +517,21 @@ def _ended_as(status: TargetStatus, *outcomes: str) -> bool:
     return not status.active_run and result.status in outcomes
 
 
-def matching(targets: Sequence[TargetStatus], query: str) -> list[TargetStatus]:
-    """Return the targets that match every term of a filter query."""
+def matching(
+    targets: Sequence[TargetStatus], query: str, columns: Sequence[str] = ()
+) -> list[TargetStatus]:
+    """Return the targets that match every term of a filter. ``columns`` are the shown facts."""
+    from preflight_tui.views.status.fact_columns import headings_of, matches_fact  # only a console
+
+    def matches(status: TargetStatus, term: Term) -> bool:
+        return _matches(status, term) or matches_fact(status, term.text, headings)
+
+    headings = headings_of(columns)
     terms = [(Term(term.text), term.negated) for term in parse_query(query)]
     return [
         status
         for status in targets
-        if all(_matches(status, term) != negated for term, negated in terms)
+        if all(matches(status, term) != negated for term, negated in terms)
     ]
 
 

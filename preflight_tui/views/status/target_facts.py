@@ -181,10 +181,13 @@ def detail_lines(
 
 def _own_fact_lines(status: TargetStatus, names: Collection[str], now: float) -> list[Parts]:
     known, at = status.sighting.own_facts, status.sighting.own_facts_at
-    age = f"{ago(at, now)}, by 'preflight facts'" if at else "run 'preflight facts' to gather them"
+    times = status.sighting.own_fact_times
+    age = f"{ago(at, now)}, by 'preflight facts'" if at else "a refresh reads those in columns"
     lines: list[Parts] = [[], [("Custom facts", "title"), (f"  {age}", "muted")]]
     for name in names:
-        lines += _value_lines(f"own.{name}", known.get(name, "not gathered yet"))
+        read: Parts = [(f"  {ago(times[name], now)}", "muted")] if name in times else []
+        value = known.get(name, "not gathered yet")
+        lines += [[*line, *read] for line in _value_lines(f"own.{name}", value)]
     return lines
 
 

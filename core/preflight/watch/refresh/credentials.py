@@ -8,15 +8,18 @@ and can send the order again with the answer.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from functools import cached_property
 
 from preflight import debug_log
+from preflight.errors import ConfigError, PreflightError
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, host_selector, merge_vars, select
 from preflight.secrets.hosts import resolve_credentials
 from preflight.secrets.prompts import no_prompt
 from preflight.secrets.sudo import SudoPasswords
 from preflight.secrets.vault import Vault
+from preflight.secrets.whole_playbook import readable_secrets
 from preflight.watch.refresh.messages import Order
 
 
@@ -32,6 +35,7 @@ class Credentials:
         self._answers = answers
         self._identity = identity
         self._vaults: list[Vault] = []
+        self._needs_passphrase = False
 
         # Unlocking a key with a passphrase takes a second of CPU time, so the previous batch's key
         # is kept. But the key file may have been replaced, and wins if it needs no passphrase.
@@ -48,17 +52,42 @@ class Credentials:
                 return vault.keys_text
         return self._inherited_key
 
-    def new_vault(self, secret_vars: Mapping[str, str]) -> Vault:
+    def new_vault(
+        self, secret_vars: Mapping[str, str], ask: Callable[[str], str] | None = None
+    ) -> Vault:
         """Return a vault that need not unlock the key, if another vault has already done so."""
         vault = Vault(
             self._project.secrets,
             self._project.folder,
-            ask=self._answer,
+            ask=ask or self._answer,
             variables=secret_vars,
             identity=self.unlocked_key() or self._identity,
         )
         self._vaults.append(vault)
         return vault
+
+    @cached_property
+    def secrets_to_mask(self) -> list[str]:
+        """The typed secrets, and those of the project that the operator has a key for.
+
+        Raises while the key's passphrase is missing or wrong, since nothing could be masked.
+        """
+        vault = self._masking_vault
+        try:
+            if vault.has_secrets:
+                vault.keys()
+        except (ConfigError, PreflightError):
+            if self._needs_passphrase:
+                raise
+        return [*readable_secrets(vault), *self._answers.values()]
+
+    @cached_property
+    def _masking_vault(self) -> Vault:
+        def ask(question: str) -> str:
+            self._needs_passphrase = True
+            return self._answer(question)
+
+        return self.new_vault({}, ask)
 
     def host(self, order: Order) -> Host:
         """Return the order's host, with its passwords for the login and for sudo."""

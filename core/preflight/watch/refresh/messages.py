@@ -19,6 +19,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     is_visible: bool = False
     is_asked: bool = False  # by the operator, and not by the clock
     may_wake: bool = False  # a screen outside its screen_hours; opening the wall does not
+    facts: tuple[str, ...] = ()  # the console's columns, by dotted name
 
 
 class Orders(msgspec.Struct, frozen=True, tag=True):

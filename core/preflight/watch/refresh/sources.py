@@ -2,7 +2,7 @@
 
 The refresh process lives as long as the console, and the operator edits the project meanwhile. Each
 batch of orders therefore gets a new :class:`Sources`, which all its visits share. Only the unlocked
-key passes from one batch to the next.
+key, and the custom facts that were asked for, pass from one batch to the next.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from pathlib import Path
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.checkout import Checkout, read_checkout
 from preflight.project.inventory.loader import find_project
+from preflight.run.target.custom_facts import Commands
 from preflight.watch.applies import Applies
 from preflight.watch.refresh.credentials import Credentials
 from preflight.watch.refresh.health_playbooks import HealthPlaybooks
@@ -36,6 +37,9 @@ class Sources:
             self.project, orders.answers, identity, earlier_key
         )
         self.health = HealthPlaybooks(self.project, orders, plugins, self.credentials)
+        self.asked_facts: dict[str, Commands] = earlier.asked_facts if earlier else {}
+        """Each machine's custom facts, as they were when the operator last asked for a refresh."""
+        self.asked_facts.update(dict.fromkeys(orders.asked, self.project.facts))
 
     @cached_property
     def applies(self) -> Applies:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from preflight import debug_log
 from preflight.apps import WITHIN_S, failed_listing, list_apps
-from preflight.engine.queries import asking_for_sudo, connect, mask_credentials
+from preflight.engine.queries import asking_for_sudo, connect, mask_credentials, storable_facts
 from preflight.errors import ConfigError, PreflightError, TargetError
 from preflight.fetch.follow import last_lines
 from preflight.interfaces.target import Target
@@ -43,6 +43,7 @@ _MAX_CONNECTIONS = 256  # including the slow ones
 _FILES_PER_VISIT = 16
 _PICTURE_WITHIN_S = 120
 _SHARED_PICTURE_WITHIN_S = 5  # the health checks wait for it
+_OWN = "own."
 
 Send = Callable[[AppsListed | Done], None]
 
@@ -165,7 +166,10 @@ class _Visit:
             if camera and not self._asker.has_outdated_password(self._host.name):
                 project = self._sources.project
                 await camera.take_if_quick(project, self._host, target, _SHARED_PICTURE_WITHIN_S)
-            await self._check_health(target)
+            failure = await self._check_health(target)
+            await self._read_own_facts(target)  # last, since a slow one must not delay a verdict
+            if failure:
+                raise failure
 
     def _gives_way(self) -> bool:
         """Return whether an apply has worked on the machine since the order came."""
@@ -183,7 +187,7 @@ class _Visit:
             self._last_seen.record_newer_commit(name, newer)
             if target.account.has_colleagues:
                 self._last_seen.record_last_change(name, last_change(target.account))
-        if self._order.is_asked:
+        if self._order.is_asked or any(not fact.startswith(_OWN) for fact in self._order.facts):
             with suppress(PreflightError):  # the facts keep their age
                 facts = await collect_facts(target, {}, lambda _name, _message: None)
                 self._last_seen.record_facts(name, facts)
@@ -192,11 +196,28 @@ class _Visit:
             log = mask_credentials("\n".join(await last_lines(target, app.log)), self._host)
         self._store_apps(answer, log)
 
+    async def _read_own_facts(self, target: Target) -> None:
+        """Run the commands of the shown custom facts. Like a health check, an edited one waits."""
+        sources, machine = self._sources, self._host.name
+        defined, asked = sources.project.facts, sources.asked_facts.get(machine, {})
+        shown = [name for name in defined if _OWN + name in self._order.facts]
+        commands = {name: defined[name] for name in shown if defined[name] == asked.get(name)}
+        if len(commands) < len(shown):
+            self.skipped = self.skipped or "edited"
+        if not commands or self._gives_way():
+            return
+        secrets = sources.credentials.secrets_to_mask
+        with suppress(PreflightError):  # the facts keep their age
+            facts = await collect_facts(target, commands, lambda _name, _message: None)
+            stored = storable_facts(facts["own"], self._host, secrets)
+            self._last_seen.record_some_own_facts(machine, stored)
+
     def _store_apps(self, answer: AppList, log: str | None = None) -> None:
         save_apps(self._sources.project.folder, {self._host.name: answer})
         self._send(AppsListed(self._host.name, log))
 
-    async def _check_health(self, target: Target) -> None:
+    async def _check_health(self, target: Target) -> ConfigError | PreflightError | None:
+        """Return what has kept a playbook's checks from running, if anything."""
         sources, name, failure = self._sources, self._host.name, None
         if sources.health.has_lost_checks(name):
             self.skipped = "edited"
@@ -214,5 +235,4 @@ class _Visit:
                 await run_unnoticed(engine, name, sources.applies)
             except (ConfigError, PreflightError) as exc:  # the other playbooks still count
                 failure = exc
-        if failure:
-            raise failure
+        return failure
