@@ -451,7 +451,9 @@ CHECKS = {
     "preflight doctor > doctor.txt": prints(
         "shop (local)", "exit 0", after=[with_one_target], into="doctor.txt"
     ),
-    "preflight exec -t lobby -- df -h /": prints("Mounted on", *LOBBY, without=["shop"]),
+    "preflight exec -t lobby --read-only -- df -h /": prints(
+        "Mounted on", *LOBBY, without=["shop"]
+    ),
     "preflight exec -t all --become -- whoami": prints(
         "lobby-1, lobby-2, shop: root", after=[as_root]
     ),
