@@ -8,7 +8,8 @@ import io
 import itertools
 import shutil
 import tempfile
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
+from datetime import UTC
 from functools import cache, partial
 from pathlib import Path
 
@@ -25,12 +26,14 @@ from preflight.events import (
     TargetCounts,
     TargetInfo,
 )
+from preflight.events.masking import Secrets
 from preflight.fetch.log_text import LogUpdate
 from preflight.history.changes.rows import Apply, ChangedTask, ChangeRow
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.target_history import Health, Result, TargetHistory
 from preflight.plugins.descriptors import Descriptor, LastStart
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery
+from preflight.project.git_state import Commit, Position
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.loader import Project
@@ -57,7 +60,9 @@ from preflight_tui.console.home.targets import TargetsScreen
 from preflight_tui.console.home.validation import Finding, Report
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.exhibits import draw_black, draw_exhibits
+from preflight_tui.views.changes.commit_text import commit_lines
 from preflight_tui.views.changes.entries import group_changes
+from preflight_tui.views.text.parts import Parts
 from screenshots.fleet_scenes import LOG, NOW, ago, fleet, log_of
 
 _GROUPS = {"lobby": 3, "gallery": 6, "cinema": 2, "shop": 2, "signage": 4}
@@ -307,6 +312,23 @@ def _fixed_targets() -> TargetsScreen:
     return screen
 
 
+_SUBJECTS = {"3f9c2d1": "Open the spring exhibition", "b81e07a": None, "77ac410": "Show winter"}
+_PATCH = """\
+diff --git a/site.yml b/site.yml
+@@ -8,3 +8,3 @@ tasks:
+     with:
+-      url: winter.html
++      url: spring.html
+diff --git a/wifi.conf b/wifi.conf
+@@ -1 +1 @@
+-psk=winter-2025
++psk=spring-2026
+"""
+_COMMIT = Commit(
+    "3f9c2d1", "Ana", int(NOW.timestamp()) - 54_000, "Open the spring exhibition", _PATCH
+)
+
+
 def _fixed_changes() -> ChangesScreen:
     """Return the tab with an apply whose record is kept, and two older ones."""
     names = [status.host.name for status in _museum().targets]
@@ -327,8 +349,15 @@ def _fixed_changes() -> ChangesScreen:
         wanted = question.machines or names
         return Listing(group_changes(row for row in rows if row.machine in wanted), [])
 
+    def look_up_subjects(home: Session, commits: Collection[str]) -> dict[str, str | None]:
+        return _SUBJECTS
+
+    def describe_commit(home: Session, apply: Apply) -> list[Parts]:
+        return commit_lines(_COMMIT, Secrets(), UTC)
+
     screen = ChangesScreen()
     screen.read_listing = read_listing
+    screen.look_up_subjects, screen.describe_commit = look_up_subjects, describe_commit
     return screen
 
 
@@ -375,6 +404,9 @@ class _FixedSession(Session):
     async def reload(self, *, force: bool = True) -> None:
         """Keep the scene."""
 
+    async def watch_git(self) -> None:
+        """Keep the scene."""
+
     def keep_columns(self, columns: Columns) -> None:
         """Store nothing."""
 
@@ -399,6 +431,8 @@ class FixedHome(ConsoleApp):
         targets = {status.host.name: status for status in overview.targets}
         home = _FixedSession(self, self.jobs, overview, screens, _FixedLive, NOW.timestamp)
         self.home, home.scene = home, scene
+        if scene == "fleet-facts":
+            home.git.position = Position("main", edits=2, behind=3, fetched_at=home.now() - 7200)
         home.read_gallery()
         home.set_apps({name: status.apps for name, status in targets.items() if status.apps})
         home.logs = {name: log_of(status) for name, status in targets.items() if status.apps}

@@ -79,6 +79,7 @@ SHOTS: dict[str, Shot] = {
     "home-runs": Shot("museum", SMALL, ("4",)),
     "home-changes": Shot("museum", SMALL, ("6",)),
     "home-changes-fleet": Shot("museum", SMALL, ("6", "6", "down", "down")),
+    "home-commit": Shot("museum", SMALL, ("6", "enter")),
     "home-broken": Shot("broken-project"),
     "home-welcome": Shot("no-project", ascii=True),
     "run": Shot("running", MEDIUM),

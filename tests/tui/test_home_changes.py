@@ -16,6 +16,7 @@ from preflight.history.changes.rows import Apply, ChangedTask, ChangeRow, databa
 from preflight.records.last_seen import last_seen_path
 from preflight_tui.console.app import ConsoleApp
 from tests.support.command import preflight
+from tests.support.services import free_port
 from tests.tui.harness import open_app
 
 
@@ -114,15 +115,21 @@ async def test_a_search_shows_a_colleagues_apply(tmp_path):
         await ui.sees("That apply was run from elsewhere")
 
 
-async def test_a_key_reads_the_journals(tmp_path):
+async def test_a_key_reads_the_journals_and_a_machine_that_is_off_opens_no_dialog(tmp_path):
     task = {"name": "Set the page", "file": {"dest": f"{tmp_path}/page", "content": "new"}}
     Path("site.yml").write_text(json.dumps({"tasks": [task]}))
     assert preflight(tmp_path, "apply", "site.yml", "-t", "lobby", env=dict(os.environ)).code == 0
     shutil.rmtree(tmp_path / ".preflight")
+    config = json.loads(Path("preflight.yml").read_text())
+    config["inventory"]["hosts"].append(
+        {"name": "off", "address": "127.0.0.1", "port": free_port()}
+    )
+    Path("preflight.yml").write_text(json.dumps(config))
     async with open_app(ConsoleApp()) as ui:
         await ui.press("4", "6")
         await ui.sees("No changes yet")
         await ui.press("r")
-        await ui.sees("The journals were read", "lobby: the journal is complete since")
-        await ui.press("escape")
-        await ui.sees("Set the page")
+        await ui.sees("Some journals were not read", "Set the page", "the journal of off")
+        assert ui.app.home.is_visible  # no dialog
+        await ui.press("colon", *"report", "enter")
+        await ui.sees("lobby: the journal is complete since")

@@ -101,7 +101,7 @@ def read_checkout(
     try:
         place = _ask(project, "rev-parse", *questions, "HEAD:./")
     except NoAnswerError as exc:
-        return _unreadable(project, str(exc))
+        return unreadable_checkout(project, str(exc))
     is_shallow, folder, head = place.split("\n")[:3]
 
     # Read the history of HEAD, newest first.
@@ -109,7 +109,7 @@ def read_checkout(
     try:
         log = _ask(project, "log", *form, f"-{_MAX_COMMITS}", "HEAD", "--")
     except NoAnswerError as exc:
-        return _unreadable(project, str(exc))
+        return unreadable_checkout(project, str(exc))
     entries = [line.partition("\0") for line in log.split("\n") if line]
     history = [start.split() for start, _, _ in entries]  # the time, the commit and its parents
     authorships = [_digest(author) for _, _, author in entries]
@@ -139,7 +139,7 @@ def read_checkout(
     unmerged = _commits(project, f"HEAD..{_ORIGIN}{default_branch}") if is_beside_default else ()
 
     # If Git does not answer in time, edits is None, which counts as having edits.
-    edits = _edits(project, folder, playbook)
+    edits = uncommitted_edits(project, folder, playbook)
     first_edit = next((path for path in edits or () if is_read(project / path)), "")
     return Checkout(
         commit=commit,
@@ -164,7 +164,7 @@ def read_checkout(
     )
 
 
-def _unreadable(project: Path, refusal: str) -> Checkout:
+def unreadable_checkout(project: Path, refusal: str) -> Checkout:
     """Describe a project about which Git has not answered, perhaps because it has no commit."""
     top = work_tree_of(project)
     if top is None or _has_no_commits(top / ".git"):
@@ -199,7 +199,11 @@ def find_edit(
     project: Path, folder: str, playbook: str, is_read: Callable[[Path], bool]
 ) -> Edit | None:
     """Look again for an edit in a project that is at ``folder`` in its repository. Blocks."""
-    edits = (path for path in _edits(project, folder, playbook) or () if is_read(project / path))
+    edits = (
+        path
+        for path in uncommitted_edits(project, folder, playbook) or ()
+        if is_read(project / path)
+    )
     return next((Edit(path, _editor(project)) for path in edits), None)
 
 
@@ -246,10 +250,10 @@ def _checked_out(project: Path) -> dict[str, int]:
     return {each: int(at) for each, at, action in entries if "(start): checkout" not in action}
 
 
-def _edits(project: Path, folder: str, playbook: str) -> list[str] | None:
+def uncommitted_edits(project: Path, folder: str, *playbooks: str) -> list[str] | None:
     """Return the paths of the uncommitted edits, or ``None`` if Git does not answer in time.
 
-    Untracked files count only as the playbook, as variables, or in a tracked subfolder. So a saved
+    Untracked files count only as a playbook, as variables, or in a tracked subfolder. So a saved
     review or a fetched folder is no edit.
     """
     flags = ("--porcelain", "-z", "--untracked-files=normal", "--no-renames")
@@ -260,7 +264,12 @@ def _edits(project: Path, folder: str, playbook: str) -> list[str] | None:
     for entry in filter(None, status.split("\0")):
         is_tracked, path = not entry.startswith("?? "), entry[3:].removeprefix(folder)
         top, *below = path.rstrip("/").split("/")
-        if is_tracked or below or top in FOLDERS or playbook.startswith(path):
+        if (
+            is_tracked
+            or below
+            or top in FOLDERS
+            or any(each.startswith(path) for each in playbooks)
+        ):
             edits.append(path)
     return edits
 

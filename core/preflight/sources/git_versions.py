@@ -68,5 +68,4 @@ class GitVersions:
         return self._git("cat-file", option, stdin=b"".join(blob + b"\n" for blob in blobs))
 
     def _git(self, *args: str, stdin: bytes = b"") -> bytes:
-        offline = "-c", "protocol.allow=never"  # a partial clone would download the blobs
-        return ask_git(self._folder, *offline, *args, stdin=stdin, timeout_s=_TIMEOUT_S)
+        return ask_git(self._folder, *args, stdin=stdin, timeout_s=_TIMEOUT_S)

@@ -1,4 +1,4 @@
-"""Ask Git about a work tree on the controller."""
+"""Ask Git about a work tree on the controller. No question fetches, or refreshes the index."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ from pathlib import Path
 
 # A Git hook that starts us sets these for its own repository.
 _HOOK_VARIABLES = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY")
+# A partial clone would download what it is missing. An older Git knows only the second variable.
+_OFFLINE = {"GIT_NO_LAZY_FETCH": "1", "GIT_ALLOW_PROTOCOL": "none"}
 
 
 class NoAnswerError(Exception):
@@ -18,10 +20,11 @@ def ask_git(
     folder: str | Path, *args: str, stdin: bytes = b"", timeout_s: float = 30, max_code: int = 0
 ) -> bytes:
     """Return the output of a command. An exit code above ``max_code`` is a refusal. Blocks."""
+    env = {name: value for name, value in os.environ.items() if name not in _HOOK_VARIABLES}
     try:
         result = subprocess.run(
             ["git", "--no-optional-locks", "-C", str(folder), *args],
-            env={name: value for name, value in os.environ.items() if name not in _HOOK_VARIABLES},
+            env=env | _OFFLINE,
             input=stdin,
             capture_output=True,
             timeout=timeout_s,

@@ -127,6 +127,7 @@ class HomeScreen(BaseScreen):
             Item([(" preflight ", "brand")]),
             Item([(plain(project.project or project.folder.name), "bold")], elastic=True),
             Item([(plain(project.environment), "muted")], 5),
+            *home.git.title_items(home.now()),
         ]
         notes = [Item([(f"◔ {text}…", "checking")]) for text in home.jobs.activities.values()]
         if home.overview.lacks_results:

@@ -7,13 +7,16 @@ in a thread, and reads more of them when the cursor reaches the end of the list.
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from pathlib import Path
 from typing import ClassVar, NamedTuple
 
-from preflight.errors import EXIT_CANCELLED, ConfigError
+from preflight.errors import EXIT_FAILED, ConfigError
 from preflight.history.changes.rows import Apply
 from preflight_tui.console.home.base import HomeScreen
+from preflight_tui.console.home.commits import CommitDialog, describe_commit, look_up_subjects
 from preflight_tui.console.keys.table import Key, bindings, by_id
+from preflight_tui.console.screens.dialogs import Report, where_reports_are
 from preflight_tui.views.changes.entries import Entry, group_changes
 from preflight_tui.views.changes.entry_table import EntryTable, entry_details
 from preflight_tui.views.changes.lookup import ChangeLists
@@ -22,6 +25,7 @@ from preflight_tui.views.text.sanitize import plain, plain_output
 from preflight_tui.views.text.wording import join_names
 
 _JOB = "read journals"
+_MAY_BE_MISSING = "changes may be missing from this list"
 _FIRST_RUNS = 25
 _SETTLE_S = 0.08  # typing a word starts one search, and not one for each letter
 _MARGIN = 4  # the borders and the cursor
@@ -69,7 +73,7 @@ class ChangesScreen(HomeScreen):
 
     TAB = "changes"
     BINDINGS = bindings("changes")
-    HINTS: ClassVar = {"nav.open": "diff", "home.find": "search"}
+    HINTS: ClassVar = {"nav.open": "commit", "home.run_diff": "diff", "home.find": "search"}
     DEFAULT_CSS = """
     ChangesScreen #list { height: 1fr; max-height: 100%; }
     ChangesScreen #detail { height: 40%; max-height: 12; }
@@ -78,18 +82,25 @@ class ChangesScreen(HomeScreen):
     def __init__(self) -> None:
         super().__init__()
         self.read_listing = read_listing
+        self.look_up_subjects, self.describe_commit = look_up_subjects, describe_commit
         self._asked = Question()
         self._asked_at: object = None  # the overview, which is replaced whenever a run advances
         self._listing: Listing | None = None
         self._entries: dict[str, Entry] = {}
+        self._subjects: dict[str, str | None] = {}
+        self._subjects_for: object = None
+        self._journal_notes: list[str] = []  # what the last reading of the journals has missed
 
     def hints(self) -> list[Key]:
         choices = self.home.choices
+        hints = super().hints()
+        if not any(entry.apply.commit for entry in self._entries.values()):
+            hints[:2] = [hints[0]._replace(hint="diff")]
         if not choices.changes_machines:
-            return super().hints()
+            return hints
         other = self._names(choices.changes_machines) if choices.changes_of_fleet else ""
         hint = f"only {other}" if other else "all machines"
-        return [by_id("home.changes")._replace(hint=hint, rank=1), *super().hints()]
+        return [by_id("home.changes")._replace(hint=hint, rank=1), *hints]
 
     @staticmethod
     def _names(machines: tuple[str, ...]) -> str:
@@ -110,6 +121,20 @@ class ChangesScreen(HomeScreen):
 
         self.run_worker(read, exclusive=True)
 
+    def _ask_for_subjects(self) -> None:
+        """Look up new commits in the background, and the missing ones again after a fetch."""
+        commits = {entry.apply.commit for entry in self._entries.values()} - {""}
+        wanted = commits, self.home.git.position
+        unknown = [commit for commit in commits if self._subjects.get(commit) is None]
+
+        async def read() -> None:
+            self._subjects |= await asyncio.to_thread(self.look_up_subjects, self.home, unknown)
+            self.home.redraw()
+
+        if unknown and self._subjects_for != wanted:
+            self._subjects_for = wanted
+            self.run_worker(read, group="subjects", exclusive=True)
+
     def show_list(self) -> None:
         home, choices = self.home, self.home.choices
         machines = () if choices.changes_of_fleet else choices.changes_machines
@@ -126,8 +151,9 @@ class ChangesScreen(HomeScreen):
         if not entries:
             self.set_rows([], [self._empty_line()])
             return
+        self._ask_for_subjects()
         width, zone = home.app.size.width - _MARGIN, home.app.options.zone
-        table = EntryTable(entries, width, zone, has_machines=len(machines) != 1)
+        table = EntryTable(entries, width, zone, self._subjects, has_machines=len(machines) != 1)
         lines = LazyLines(
             len(entries) + 1, lambda at: table.row(entries[at - 1]) if at else table.heading()
         )
@@ -144,14 +170,15 @@ class ChangesScreen(HomeScreen):
         return [("No changes yet. The list has the applies that were run from here.", "muted")]
 
     def show_detail(self) -> None:
-        notes = self._listing.notes if self._listing else []
+        notes = [*self._journal_notes, *(self._listing.notes if self._listing else [])]
         lines: list[Parts] = [[(plain(note), "warning")] for note in notes]
         title = ""
         if (entry := self._entries.get(self.selected)) is not None:
             title = plain(entry.name)
             is_kept = self._is_foreign(entry.apply) or self._record_of(entry.apply) is not None
             # Only the first note comes before the details, so that many cannot hide them.
-            lines[1:1] = entry_details(entry, self.home.app.options.zone, is_kept=is_kept)
+            zone = self.home.app.options.zone
+            lines[1:1] = entry_details(entry, zone, self._subjects, is_kept=is_kept)
         self.detail.frame(title)
         self.detail.show(lines)
 
@@ -174,8 +201,30 @@ class ChangesScreen(HomeScreen):
         return None
 
     def on_list_pane_opened(self) -> None:
-        if (entry := self._entries.get(self.selected)) is None:
+        """Show the commit of the selected apply. Without a commit, show its diff."""
+        home, entry = self.home, self._entries.get(self.selected)
+        if entry is None or not entry.apply.commit:
+            self.action_run_diff()
             return
+
+        async def show() -> None:
+            lines = await asyncio.to_thread(self.describe_commit, home, entry.apply)
+            if self.is_active and self.selected == _row_id(entry):  # or the operator has gone on
+                has_record = self._record_of(entry.apply) is not None
+                hints = (
+                    [self.detail.hint("home.run_diff", "the apply's diff")] if has_record else []
+                )
+                open_diff = partial(self._open_diff, entry)
+                home.app.push_screen(CommitDialog(entry.apply, lines, hints, open_diff))
+
+        home.jobs.start(f"commit {_row_id(entry)}", "reading the commit", show)
+
+    def action_run_diff(self) -> None:
+        """Open the record of the selected apply, at the diff of its task."""
+        if (entry := self._entries.get(self.selected)) is not None:
+            self._open_diff(entry)
+
+    def _open_diff(self, entry: Entry) -> None:
         folder = self._record_of(entry.apply)
         if entry.outcome == "unknown" or self._is_foreign(entry.apply):
             self.notify("That apply was run from elsewhere, so its record is not here.")
@@ -199,14 +248,20 @@ class ChangesScreen(HomeScreen):
         async def refresh() -> None:
             command = ["changes", "--refresh", *(home.target_args(machines) if machines else ())]
             result = await home.jobs.run_command(command, asks_for_sudo=True)
-            if result.code == EXIT_CANCELLED:
-                return
+            output = [*map(plain_output, result.output.strip().splitlines())]
+            missed = [line for line in output if line.startswith(_MAY_BE_MISSING)]
             self._asked_at = None  # so the list is read again
-            home.redraw()
-            output = result.output.strip().splitlines()
-            lines: list[Parts] = [[(plain_output(line), "")] for line in output]
-            title = "Some journals were not read" if result.code else "The journals were read"
-            home.jobs.show_report(title, lines)
+            if result.code and not (result.code == EXIT_FAILED and missed):
+                home.jobs.show_failure("The journals were not read", result)
+                return
+            # In a large fleet some machine is always off, which is no reason for a dialog.
+            self._journal_notes = [line[0].upper() + line[1:] for line in missed]
+            title = "Some journals were not read" if missed else "The journals were read"
+            lines: list[Parts] = [[(line, "")] for line in output]
+            home.jobs.reports[title] = partial(Report, title, lines)
+            home.app.toast(
+                [(f"{title}. A report has the details.", "")], where_reports_are(home.app)
+            )
 
         home.jobs.start(_JOB, "reading the journals", refresh)
 

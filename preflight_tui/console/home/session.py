@@ -43,6 +43,7 @@ from preflight.status.targets import TargetStatus
 from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.actions.task_source import open_editor
 from preflight_tui.console.engine_process import ChildExit
+from preflight_tui.console.home.git_status import GitStatus
 from preflight_tui.console.home.model import Choices, Overview, load_overview
 from preflight_tui.console.home.row_order import RowOrder
 from preflight_tui.console.home.schedule import Schedule
@@ -130,6 +131,7 @@ class Session:
         self._tab = "targets"
         self.overview = overview
         self.order = RowOrder()
+        self.git = GitStatus(self.redraw)
         self.choices = Choices()
         self.executable_location = app.options.executable_location
         self.now = now
@@ -249,6 +251,7 @@ class Session:
         """Return the screen to display, and bring it up to date in the background."""
         if not self._screens:
             self.app.run_worker(self._watch_files, name="watch")
+            self.app.call_after_refresh(self.app.run_worker, self.watch_git)
             self.app.set_interval(_AGE_REFRESH_S, self.redraw)
         elif self.overview.status_version() != self._status_version:
             self._mark_updating(row.target for row in self.app.store.grid.rows)
@@ -263,6 +266,13 @@ class Session:
                 if self._current_screen() not in self.app.screen_stack:  # a dialog was open
                     self.redraw()
                 self.app.collect_garbage()
+
+    async def watch_git(self) -> None:
+        """This has its own worker, so that a slow Git delays no reload."""
+        while True:
+            if self.app.at_home:
+                await self.git.update(self.overview)
+            await asyncio.sleep(_WATCH_S)
 
     def _current_screen(self) -> BaseScreen:
         name = self._tab

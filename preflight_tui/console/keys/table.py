@@ -301,6 +301,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.reload", "ctrl+r", "reload", "read the project's files again", "home"),
     Key("home.refresh", "r", "contact", "refresh health and apps, and stay live", "targets"),
     Key("home.journals", "r", "read_journals", "read the machines' journals", "changes", "refresh"),
+    Key("home.run_diff", "d", "run_diff", "show the diff that the apply recorded", "changes"),
     Key("home.stop_live", "P", "stop_live", "stop refreshing", "targets"),
     Key("home.screens", "v", "screens", "show what the machines display", "targets"),
     Key("home.wake", "W", "wake", "send Wake-on-LAN (asks)", "targets"),

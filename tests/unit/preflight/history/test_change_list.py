@@ -261,5 +261,5 @@ def test_a_number_is_a_run_if_it_is_a_whole_id_or_its_random_end():
 def test_a_narrow_table_keeps_the_name_of_a_file(tmp_path, folder, name):
     record(tmp_path, "one", changed(Change(path=f"{folder}kiosk.conf"), name=name), END)
     entries = group_changes(listed(tmp_path))
-    row = EntryTable(entries, 76, None, has_machines=True).row(entries[0])
+    row = EntryTable(entries, 76, None, {}, has_machines=True).row(entries[0])
     assert f"…{folder[-1]}kiosk.conf" in row[-1][0]
