@@ -20,7 +20,7 @@ SIGNATURE_NAME = "manifest.json.sig"
 FORMAT_VERSION = 11
 """What ``stage`` writes. Older engines refuse it, since they give its tasks other meanings."""
 OLDEST_OWN_VERSION = 3
-"""Formats 1 and 2 belong to Preflight 1.0; see :mod:`preflight.bundles.legacy`."""
+"""Formats 1 and 2 belong to Preflight 1.0 and 2.0; see :mod:`preflight.bundles.legacy`."""
 MAX_MANIFEST_BYTES = 64 * 1024 * 1024
 
 T = TypeVar("T")

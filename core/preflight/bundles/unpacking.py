@@ -20,7 +20,7 @@ import msgspec
 
 from preflight.bundles.layout import relocate
 from preflight.bundles.legacy import is_legacy_plan, read_legacy_plan
-from preflight.bundles.manifest import Manifest
+from preflight.bundles.manifest import OLDEST_OWN_VERSION, Manifest
 from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, decode_plan
 from preflight.bundles.private_sources import private_sources, restore_modes, shared_sources
 from preflight.bundles.reader import BundleReader
@@ -72,13 +72,16 @@ def open_bundle(
         try:
             if signers is not None:
                 verify_signature(bundle.signed, bundle.signature, signers)
-            if reason := machine_mismatch(manifest.target, names):
+            # Preflight applies its bundles on a machine of any name.
+            has_any_name = not names and manifest.format_version < OLDEST_OWN_VERSION
+            accepted = [manifest.target.name] if has_any_name else names
+            if reason := machine_mismatch(manifest.target, accepted):
                 raise ConfigError(reason)
             if PLAN_NAME not in manifest.files:
                 raise ConfigError(f"the bundle has no {PLAN_NAME}")
         except ConfigError as exc:
             raise ConfigError(f"{path}: {exc}") from exc
-        plan, is_legacy = _decode_any_plan(bundle.read(PLAN_NAME), path)
+        plan, is_legacy = _decode_any_plan(bundle.read(PLAN_NAME), manifest, path)
         home = state / slug(manifest.target.name)
         content = _claim_directory(home)
         try:
@@ -156,9 +159,10 @@ def _claim_directory(home: Path) -> Path:
     return content
 
 
-def _decode_any_plan(data: bytes, path: Path) -> tuple[BundledPlan, bool]:
+def _decode_any_plan(data: bytes, manifest: Manifest, path: Path) -> tuple[BundledPlan, bool]:
     try:
         is_legacy = is_legacy_plan(data)
-        return read_legacy_plan(data) if is_legacy else decode_plan(data), is_legacy
+        plan = read_legacy_plan(data, manifest.made_by) if is_legacy else decode_plan(data)
     except ConfigError as exc:
         raise ConfigError(f"{path}: {exc}") from exc
+    return plan, is_legacy

@@ -234,8 +234,9 @@ def test_bundle_of_preflight_1_0_applies(site):
         "dest": f"{site.out}/more",
         "content_template": "{{ vars.word }} {{ target.hostname }}",
     }
-    second |= {"DependsOn": ["1"], "Params": inline}
-    third = {**task, "ID": "3", "Params": {"dest": f"{site.out}/copy", "src": "beside"}}
+    second |= {"DependsOn": ["Words"], "Params": inline}
+    third = {**task, "ID": "3", "Name": "Copy"}
+    third["Params"] = {"dest": f"{site.out}/copy", "src": "beside"}
     plan = json.dumps({"PlaybookName": "site", "Tasks": [task, second, third]}).encode()
     manifest = {"format_version": 2, "target_name": "lobby", "target_os": "12"}
     manifest["checksums"] = {"plan.json": hashlib.sha256(plan).hexdigest()}
