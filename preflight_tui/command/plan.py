@@ -23,6 +23,7 @@ from preflight_tui.command.shared.flags import (
     add_output_flags,
     add_playbook_flags,
     add_warning_flag,
+    duration,
 )
 from preflight_tui.command.shared.running.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.terminal.printing import print_json, show_warning
@@ -38,6 +39,8 @@ def add_arguments(parser: ArgumentParser) -> None:
     add_output_flags(parser)
     parser.add_argument("-v", "--verbose", action="store_true", help="show all steps of actions")
     parser.add_argument("--max-fail-lines", type=int, default=SUPPRESS, help=SUPPRESS)  # from 1.0
+    # Preflight accepts this, but a plan waits for no target.
+    parser.add_argument("--timeout", type=duration, default=SUPPRESS, help=SUPPRESS)
 
 
 def run(args: Namespace) -> int:

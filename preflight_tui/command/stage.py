@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import os
 import re
-from argparse import ArgumentParser, ArgumentTypeError, Namespace
+from argparse import SUPPRESS, ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Generator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from functools import cache, partial
@@ -58,9 +58,11 @@ from preflight.validation.secrets import passwords_for_plugins
 from preflight.warnings import Warn
 from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
+    add_concurrency_flag,
     add_output_flags,
     add_playbook_flags,
     add_warning_flag,
+    duration,
 )
 from preflight_tui.command.shared.running.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.signals import interrupt_on_termination, run_until_signal
@@ -117,6 +119,19 @@ def add_arguments(parser: ArgumentParser) -> None:
         group=Group.PLUGINS,
     )
     add_output_flags(parser)
+    add_concurrency_flag(parser)
+    parser.add_argument(
+        "--timeout",
+        type=duration,
+        metavar="TIME",
+        help="give up detecting the targets' platforms after TIME",
+        group=Group.LIMITS,
+    )
+    # Preflight accepts these, but stage always stops at the first error, and records no run.
+    ignored = partial(parser.add_argument, default=SUPPRESS, help=SUPPRESS)
+    ignored("--fail-fast", action="store_true")
+    ignored("--run-id", dest="ignored_run_id")
+    ignored("--keep-runs", type=int, dest="ignored_keep_runs")
 
 
 def _python_version(text: str) -> str:
@@ -133,7 +148,7 @@ def run(args: Namespace) -> int:
     prepared.warning_policy.sift(
         narrowed_to_run(prepared, prepared.warnings())
     )  # an error would stop the bundle on site
-    machines = _identify_machines(prepared)
+    machines = _identify_machines(prepared, args.timeout or None)
     output: Path = args.bundle_output_dir or prepared.project.folder / _DEFAULT_OUTPUT
     names = _bundle_names(prepared.playbook.name, machines)
     rows: list[dict[str, object]] = []
@@ -213,7 +228,7 @@ def _locked_output(output: Path) -> Generator[None]:
                 output.rmdir()
 
 
-def _identify_machines(prepared: Prepared) -> list[Machine]:
+def _identify_machines(prepared: Prepared, within_s: float | None) -> list[Machine]:
     """Return each plan's machine, asking the remote targets that declare no platform."""
     hosts = [plan.host for plan in prepared.plans]
     if devices := ", ".join(host.name for host in hosts if host.transport == "none"):
@@ -228,7 +243,8 @@ def _identify_machines(prepared: Prepared) -> list[Machine]:
     unknown = [resolve_credentials(host, find) for host in hosts if host.name not in platforms]
     concurrency = prepared.settings.concurrency or len(unknown)
     problems: list[Problem] = []
-    for host, facts in run_until_signal(gather_facts(unknown, {}, concurrency=concurrency)):
+    gathering = gather_facts(unknown, {}, concurrency=concurrency, within_s=within_s)
+    for host, facts in run_until_signal(gathering):
         if isinstance(facts, PreflightError):
             problems.append(Problem(f"cannot detect the platform of {host.name}: {facts.message}"))
         else:

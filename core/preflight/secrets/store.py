@@ -125,16 +125,19 @@ class SecretStore:
             "secrets.recipients, then run preflight secret rekey NAME with a key that decrypts NAME"
         )
 
-    def change(self, name: str, data: bytes, original: bytes) -> str:
+    def change(self, name: str, data: bytes, original: bytes, added: Sequence[str] = ()) -> str:
         """Replace a secret's value, and return the name under which it was saved.
 
         If the stored value is no longer ``original``, someone else changed it, and ``data`` is
-        saved under a new name. Raises :class:`PreflightError`.
+        saved under a new name. The ``added`` recipients join the project's.
+        Raises :class:`PreflightError`.
         """
         _check_size(name, data)
         _check_not_empty(name, data)
         with self._locked() as config:
-            encrypted, recipients = self._encrypt_for_project(name, data, config)
+            encrypted, recipients = self._encrypt_for_project(name, data, config, added)
+            if added:
+                self._update_config({("recipients",): recipients})
             entries = config.entries or {}
             if (
                 entries.get(name) == self.vault.entries[name]
@@ -159,14 +162,15 @@ class SecretStore:
             former.keep_copy(path, self.folder / former.SHARED)
         _write_secret(path, encrypted, recipients)
 
-    def check_writable(self, name: str) -> None:
+    def check_writable(self, name: str, added: Sequence[str] = ()) -> None:
         """Raise now if :meth:`change` would fail, so that no edit is lost."""
-        self._encrypt_for_project(name, b"", find_project(self.folder).secrets)
+        self._encrypt_for_project(name, b"", find_project(self.folder).secrets, added)
 
     def _encrypt_for_project(
-        self, name: str, data: bytes, config: SecretsConfig
+        self, name: str, data: bytes, config: SecretsConfig, added: Sequence[str]
     ) -> tuple[bytes, list[str]]:
-        recipients = config.recipients or self._own_recipients(config)
+        existing = config.recipients or self._own_recipients(config)
+        recipients = list(dict.fromkeys([*existing, *added]))
         return _encrypt_readable({name: data}, recipients, self.vault)[name], recipients
 
     def rekey(

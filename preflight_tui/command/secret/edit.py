@@ -19,6 +19,9 @@ from pathlib import Path
 
 from preflight.errors import EXIT_CANCELLED, ConfigError
 from preflight.secrets.store import SecretStore
+from preflight.secrets.vault import pop_identity_variable
+from preflight.system.paths import expand_user
+from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
 from preflight_tui.command.shared.credentials.prompts import prompt_hidden
 from preflight_tui.command.shared.terminal.printing import print_error, print_line
 
@@ -36,15 +39,20 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "name", metavar="SECRET", help="the secret to open in $VISUAL, $EDITOR or vi"
     )
+    add_key_flags(parser)
 
 
 def run(args: Namespace) -> int:
     """Open the editor, and encrypt the result if it exits successfully."""
-    store = SecretStore(Path.cwd(), prompt_hidden)
+    own_key = pop_identity_variable()  # always, so that the editor does not inherit it
+    if identity(args):
+        own_key = str(expand_user(args.identity).absolute())
+    added = recipients(args)
+    store = SecretStore(Path.cwd(), prompt_hidden, own_key)
     if args.name not in store.vault.entries:
         raise ConfigError(store.vault.not_found_message(args.name))
     old = store.vault.read(args.name)
-    store.check_writable(args.name)
+    store.check_writable(args.name, added)
     with _private_directory() as folder:
         file = folder / store.vault.path(args.name).stem
         file.write_bytes(old)
@@ -55,10 +63,10 @@ def run(args: Namespace) -> int:
         return EXIT_CANCELLED
     if code:
         raise ConfigError(f"the editor exited with {code}: {args.name} is unchanged")
-    if new == old:
+    if new == old and not added:
         print_error(f"nothing was changed in {args.name}")
         return 0
-    saved_as = store.change(args.name, new, old)
+    saved_as = store.change(args.name, new, old, added)
     if saved_as != args.name:
         message = f"{args.name} was changed by someone else; your version was saved as {saved_as}"
         raise ConfigError(f"{message}: compare them with preflight secret show, and keep one")

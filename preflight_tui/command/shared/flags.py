@@ -99,6 +99,7 @@ def add_variable_flags(parser: ArgumentParser) -> None:
     add(
         "-e",
         "--var",
+        type=_assignment,
         metavar="K=V",
         help="set a variable (a.b=c for a nested one); repeatable",
         group=Group.COMMON,
@@ -552,6 +553,11 @@ def checked_by(parse: Callable[[str], object]) -> Callable[[str], str]:
         return text
 
     return checked
+
+
+def _assignment(text: str) -> str:
+    """Read ``-e NAME`` as ``-e NAME=``. In a request, a bare name stands for a withheld value."""
+    return f"{text}=" if re.fullmatch(r"[\w.-]+", text) else text
 
 
 def _int_at_least(minimum: int) -> Callable[[str], int]:

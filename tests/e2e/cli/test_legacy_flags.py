@@ -1,4 +1,4 @@
-"""Flags that are kept for compatibility with Preflight 1.0."""
+"""Flags that are kept for compatibility with Preflight 1.0 and 2.0."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def test_output_tui_opens_the_console_except_in_its_engine(
         monkeypatch.undo()
 
 
-def test_facts_have_a_deadline(folder: Path) -> None:
+def test_facts_and_stage_have_a_deadline(folder: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         port = silent.getsockname()[1]
         (folder / "preflight.yml").write_text(
@@ -72,6 +72,8 @@ def test_facts_have_a_deadline(folder: Path) -> None:
             f"    - {{name: silent, address: 127.0.0.1, port: {port}}}\n"
         )
         result = preflight(folder, "facts", "--timeout", "500ms", "-t", "silent")
+        staged = preflight(folder, "stage", "play.yml", "--timeout", "500ms", "-t", "silent")
+    assert "cannot detect the platform of silent: timed out after 0.5 s" in staged.err
     assert (result.code, result.err) == (1, "silent: timed out after 0.5 s\n")
 
 
@@ -111,3 +113,18 @@ def test_keep_runs_0_keeps_all(folder: Path) -> None:
         assert preflight(folder, "apply", "play.yml", "--keep-runs=0", "--run-id", name).code == 0
     runs = json.loads(preflight(folder, "runs", "--output", "json").out)
     assert sorted(run["run"] for run in runs) == ["a", "b"]
+
+
+def test_plan_and_stage_accept_the_flags_of_a_run(folder: Path) -> None:
+    assert preflight(folder, "plan", "play.yml", "--timeout", "1m").code == 0
+    flags = "--timeout", "1m", "--concurrency", "2", "--fail-fast", "--run-id", "a"
+    result = preflight(folder, "stage", "play.yml", *flags, "--keep-runs", "5")
+    assert result.code == 0, result.err
+    assert (folder / result.out.strip()).is_file()
+
+
+def test_variable_without_a_value_is_empty(folder: Path) -> None:
+    task = "{file: {dest: out, content: '<{{ word }}>'}}"
+    (folder / "play.yml").write_text(f"vars: {{word: old}}\ntasks: [{task}]\n")
+    assert preflight(folder, "apply", "play.yml", "-e", "word").code == 0
+    assert (folder / "out").read_text() == "<>"

@@ -188,6 +188,18 @@ def test_edit_uses_a_private_directory_and_removes_it(db: Path) -> None:
     assert not list((db / "run").iterdir())
 
 
+def test_edit_takes_an_identity_and_adds_a_recipient(db: Path) -> None:
+    assert preflight(db, "secret", "identity", "generate", "--out", "new.txt").code == 0
+    recipient = preflight(db, "secret", "identity", "recipient", "new.txt").out.strip()
+    (db / "own.txt").rename(db / "moved.txt")
+    argv = "secret", "edit", "db", "--identity", "moved.txt", "--recipient", recipient
+    result = preflight(db, *argv, env=editor(db, "path.write_text('next')"))
+    assert result.code == 0, result.err
+    for key in ("moved.txt", "new.txt"):
+        assert decrypt(db / "secrets/db.age", db / key) == b"next"
+    assert recipient in (db / "preflight.yml").read_text()
+
+
 def test_concurrent_edits_are_both_kept(db: Path) -> None:
     other = [HEADLESS, "secret", "encrypt", "db", "--from-stdin"]
     script = f"import subprocess; subprocess.run({other}, input=b'theirs'); path.write_text('mine')"

@@ -41,7 +41,7 @@ def test_all_problems_are_reported_in_one_run(tmp_path: Path) -> None:
         "  - {name: nine, module: sound, become: true}\n"
     )
     shutil.copy(tmp_path / "plugins" / PLUGIN, tmp_path / "plugins/preflight-plugin-sound")
-    result = preflight(tmp_path, "validate", "play.yml", "-e", "x")
+    result = preflight(tmp_path, "validate", "play.yml", "-e", "=x")
     assert result.code == 2
     for message in (
         "play.yml:2:25: at /tasks/0/shell/cmdd: unknown key 'cmdd'",
@@ -50,7 +50,7 @@ def test_all_problems_are_reported_in_one_run(tmp_path: Path) -> None:
         "play.yml:11: task 'nine': sound is a plugin, and plugins cannot use become",
         "play.yml:5: task 'four': vars.missing is not defined",
         "dependency cycle: five -> six -> five",
-        "-e 'x' is not KEY=VALUE",
+        "-e '=x' is not KEY=VALUE",
         "the private_key ~/.ssh/gone of a was not found on the controller",
         "play.yml:8: task 'seven': cannot run on here: reboot would stop preflight itself",
         "play.yml:9: task 'eight': cannot run on kiosk: "
