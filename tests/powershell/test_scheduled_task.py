@@ -208,3 +208,20 @@ async def test_stops_and_restarts_the_program_with_its_children(bench, machine):
     assert alive(await child(3))
     assert machine["tasks"] == definition
     await bench.converge("scheduled_task", **PLAYER, state="stopped")
+
+
+async def test_task_is_deleted_first_only_if_windows_says_that_it_exists(bench, machine):
+    machine["faults"] = {"task_exists": "folder"}
+    await bench.apply("scheduled_task", **DAILY)
+    machine["faults"] = {"task_exists": "denied"}
+    with pytest.raises(TargetError, match="Access is denied"):
+        await bench.apply("scheduled_task", **DAILY, start_at="04:30")
+    (xml,) = machine["tasks"].values()
+    assert "T03:00:00" in xml
+    machine["faults"] = {"task_exists": "update"}
+    await bench.apply("scheduled_task", **DAILY, start_at="04:30")
+    (xml,) = machine["tasks"].values()
+    assert "T04:30:00" in xml
+    machine["faults"] = {"task_exists": "always"}
+    with pytest.raises(TargetError, match="it was deleted, but cannot be created again"):
+        await bench.apply("scheduled_task", **DAILY)

@@ -219,3 +219,12 @@ async def test_any_installed_version_may_match(bench, machine, version, found):
     install_winget(machine, {}, export={"Sources": [{"Packages": installed}]})
     result = await bench.check("winget_package", packages=[{"id": "A.B", "version": version}])
     assert [change.before for change in result.changes] == found
+
+
+async def test_finds_the_alias_whose_folder_is_not_on_path(bench, machine):
+    alias = "C:/Users/operator/AppData/Local/Microsoft/WindowsApps/winget.exe"
+    export = '{"Sources": [{"Packages": [{"PackageIdentifier": "A.B", "Version": "1"}]}]}'
+    machine.write(alias, f"#!/bin/sh\necho '{export}' >\"$3\"\n".encode())
+    machine.path(alias).chmod(0o755)
+    result = await bench.check("winget_package", packages=[{"id": "A.B", "version": "2"}])
+    assert [change.before for change in result.changes] == ["1"]

@@ -1,5 +1,7 @@
 # Schedule.Service. State "tasks": {"folder|name": XML}; "task_folders": {folder: true}.
 # machine["faults"]["scheduler"] denies access to folders.
+# machine["faults"]["task_exists"] is "update" or "always": when RegisterTask answers 0x800700B7.
+# With "denied", it denies access. With "folder", CreateFolder answers 0x800700B7.
 # With machine["scheduler"]["detach"], a task's program runs in the background. State "task_pids".
 # Source of the folder calls: win_scheduled_task.ps1 of community.windows. No XML schema is applied.
 
@@ -72,6 +74,11 @@ class StandInTaskFolder {
 
     [object] RegisterTask([string]$Name, [string]$Xml, [int]$Flags, $User, $Password, [int]$LogonType) {
         $null = [xml]$Xml
+        $fault = (Get-StandInState faults).task_exists
+        if ($fault -eq 'denied') { throw [UnauthorizedAccessException]::new('Access is denied') }
+        if ($fault -eq 'always' -or ($fault -eq 'update' -and $this.GetTask($Name).Xml)) {
+            throw [Runtime.InteropServices.COMException]::new('The file already exists', 0x800700B7)
+        }
         Edit-StandInState tasks { $state["$($this.Path)|$Name"] = "<?xml version=`"1.0`" encoding=`"UTF-16`"?>`r`n$Xml" }
         return $this.GetTask($Name)
     }
@@ -82,6 +89,9 @@ class StandInTaskFolder {
 
     [object] CreateFolder([string]$Path) {
         Edit-StandInState task_folders { $state[$Path] = $true }
+        if ((Get-StandInState faults).task_exists -eq 'folder') {
+            throw [Runtime.InteropServices.COMException]::new('The file already exists', 0x800700B7)
+        }
         return [StandInTaskFolder]@{ Path = $Path }
     }
 }

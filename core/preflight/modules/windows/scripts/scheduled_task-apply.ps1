@@ -62,6 +62,39 @@ function Start-Task([object]$Folder) {
     throw "the task did not start (last result $result): check that its program exists and its account is signed in"
 }
 
+function Test-AlreadyExists([object]$Failure) {
+    $Failure.Exception.GetBaseException().HResult -eq 0x800700B7
+}
+
+function Register-Task([object]$Folder) {
+    # 6: create or update
+    $register = { $null = $Folder.RegisterTask($Params.name, $Params.xml, 6, $null, $null, [int]$Params.logon_type) }
+    try {
+        & $register
+        return
+    }
+    catch {
+        if (-not (Test-AlreadyExists $_)) {
+            throw
+        }
+    }
+    # Some builds of Windows refuse to update a task whose file exists. Deleting is the last resort,
+    # because the task is lost if the registration then fails.
+    $outcome = 'it cannot be deleted either'
+    try {
+        # The new task will not know the old program, so it could not stop it, and would start a second.
+        if ($Params.stop -or $Params.start) {
+            Stop-Task $Folder
+        }
+        $Folder.DeleteTask($Params.name, 0)
+        $outcome = 'it was deleted, but cannot be created again'
+        & $register
+    }
+    catch {
+        throw "Windows refuses to update the task (0x800700B7), and ${outcome}: $($_.Exception.GetBaseException().Message)"
+    }
+}
+
 $service = New-Object -ComObject Schedule.Service
 $service.Connect()
 if ($Params.absent) {
@@ -71,11 +104,18 @@ if ($Params.absent) {
 }
 $folder = Get-TaskFolder $service $Params.folder
 if (-not $folder) {
-    $folder = $service.GetFolder('\').CreateFolder($Params.folder)
+    try {
+        $folder = $service.GetFolder('\').CreateFolder($Params.folder)
+    }
+    catch {
+        if (-not (Test-AlreadyExists $_)) {
+            throw
+        }
+        $folder = $service.GetFolder($Params.folder)
+    }
 }
 if ($Params.xml) {
-    # 6: create or update
-    $null = $folder.RegisterTask($Params.name, $Params.xml, 6, $null, $null, [int]$Params.logon_type)
+    Register-Task $folder
     Save-MachineHive 'SOFTWARE'
 }
 if ($null -ne $Params.enabled) {

@@ -27,7 +27,8 @@ function Invoke-Winget([string[]]$Arguments, [int[]]$ExitCodes = 0) {
     $result
 }
 
-# The winget alias on PATH only works in an interactive session, so prefer the real path.
+# Look in the app's own folder, then on PATH, and then in the folder of app aliases, which the PATH
+# of a remote session may lack.
 function Find-Winget {
     $winget = ''
     try {
@@ -48,6 +49,12 @@ function Find-Winget {
             if ($command.Path) {
                 $winget = $command.Path
             }
+        }
+    }
+    if (-not $winget -and $env:LOCALAPPDATA) {
+        $alias = [IO.Path]::Combine($env:LOCALAPPDATA, 'Microsoft', 'WindowsApps', 'winget.exe')
+        if (Test-Path -LiteralPath $alias -ErrorAction SilentlyContinue) {
+            $winget = $alias
         }
     }
     $winget
