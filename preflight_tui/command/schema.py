@@ -33,6 +33,7 @@ _INPUT_FORMS: dict[str, list[_Schema]] = {  # all that a run converts to each ty
     "string": [{"type": ["string", "number", "boolean"]}],
     "path": [{"type": ["string", "number", "boolean"]}],
     "int": [{"type": "integer"}, {"type": "string", "pattern": "^-?[0-9]+$"}],
+    "list": [{"type": "array"}],
     "bool": [
         {"type": "boolean"},
         {"type": "integer", "minimum": 0, "maximum": 1},
@@ -150,7 +151,7 @@ def _input_schema(declared: Input) -> _Schema:
     if declared.default is not None:
         schema["default"] = declared.default
     forms = _INPUT_FORMS.get(declared.type or "")
-    if declared.choices:
+    if declared.choices and declared.type != "list":
         texts = [str(choice) for choice in declared.choices]
         numbers = [int(text) for text in texts if text.isdigit()]
         forms = [{"enum": [*numbers, *texts]}]

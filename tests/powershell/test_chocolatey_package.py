@@ -74,3 +74,22 @@ async def test_id_must_name_one_package(bench, name):
     with pytest.raises(ModuleError) as caught:
         await bench.check("chocolatey_package", packages=[{"id": name}])
     assert caught.value.reason == Reason.INVALID_PARAMS
+
+
+async def test_choco_package_passes_params_only_to_an_installation(bench, machine):
+    def program(_request):
+        machine.write("C:/installed", b"vlc|3.0.0\n")
+        return ExecResult()
+
+    machine.install("choco.exe", f"version=2.4.1{CHOCO}")
+    machine.write("C:/installed", b"old|1.0\n")
+    bench.target.program = program
+    packages = [
+        {"id": "vlc", "params": '/Language:de /Dir:"My apps"'},
+        {"id": "old", "params": "/Quiet", "ensure": "absent"},
+    ]
+    await bench.apply("choco_package", packages=packages)
+    assert [request["arguments"] for request in bench.target.programs] == [
+        ["install", "vlc", "--yes", "--no-progress", '--params=/Language:de /Dir:"My apps"'],
+        ["uninstall", "old", "--yes", "--no-progress"],
+    ]

@@ -131,3 +131,13 @@ async def test_login_gains_the_stored_variables_that_it_lacks(tmp_path, monkeypa
     assert found["Path"] == "venv;OLD;last;tool/bin;user"
     assert (found["TOOL"], found["MODE"], found["BOTH"]) == ("tool", "own", "user")
     assert IDENTITY_VARIABLE not in found
+
+
+async def test_sets_a_variable_of_an_account_that_is_logged_out(bench, machine):
+    machine.add_default_profile()
+    args = {"name": "DATA", "value": r"%APPDATA%\Show", "scope": "user", "user": "kiosk"}
+    (change,) = await bench.converge("environment", **args)
+    assert change.startswith("environment of kiosk [DATA]: None -> ")
+    assert machine.hive("kiosk")["Environment"] == {"DATA": ["ExpandString", r"%APPDATA%\Show"]}
+    assert r"HKEY_CURRENT_USER\Environment" not in machine["registry"]
+    assert machine["mounts"] == {}

@@ -102,6 +102,8 @@ class Claim(NamedTuple):
     partial: bool = False
     warning: Warn | None = None
     allows_edits: bool = False
+    ignores_case: bool = False
+    """Whether subjects that differ only in case are one object."""
 
 
 class GuardPath(NamedTuple):

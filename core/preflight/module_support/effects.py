@@ -96,7 +96,7 @@ def claims_on(args: Args, kind: str, identity: str, aspects: str = "") -> tuple[
 
 
 def claims_on_each(
-    args: Args, param: str, kind: str, identity: str, aspects: str
+    args: Args, param: str, kind: str, identity: str, aspects: str, *, ignore_case: bool = False
 ) -> tuple[Claim, ...]:
     """Return the claims on the objects that ``param`` lists, as maps or only by their names."""
     name_field = identity.split()[0]
@@ -104,7 +104,7 @@ def claims_on_each(
     for entry in as_list(args.get(param)):
         fields = as_dict(entry) or {name_field: entry}
         claims += claims_on({**args, **fields}, kind, identity, aspects)
-    return tuple(claims)
+    return tuple(claim._replace(ignores_case=ignore_case) for claim in claims)
 
 
 def content_claims(args: Args, sources: str, *, allows_edits: bool = False) -> tuple[Claim, ...]:

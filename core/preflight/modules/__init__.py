@@ -42,6 +42,7 @@ _FILES = (
     "user",
     "wait",
     "windows.automatic_logon",
+    "windows.choco_package",
     "windows.chocolatey_package",
     "windows.environment",
     "windows.package",

@@ -307,12 +307,18 @@ def _tests_restart_marker(task: TaskSpec) -> bool:
 def _lint(task: TaskSpec, reads: Sequence[TaskSpec]) -> Iterator[NamedWarning]:
     has_own_reason = not all(map(_tests_restart_marker, reads))
     is_triggered = task.on_change or (has_own_reason and task.when is not None)
-    if is_triggered and "condition" not in task.params:
-        problem = "by default, reboot restarts only if the system itself requires it"
+    if "condition" in task.params:
+        return
+    problem = "by default, reboot restarts only if the system itself requires it"
+    fix = "write condition: always, or condition: if_needed if that is meant"
+    if is_triggered:
         yield NamedWarning(
-            Warn.ON_CHANGE_WITHOUT_RESTART,
-            f"{problem}: write condition: always, or condition: if_needed if that is meant",
-            is_advisory=not task.on_change,
+            Warn.ON_CHANGE_WITHOUT_RESTART, f"{problem}: {fix}", is_advisory=not task.on_change
+        )
+    elif str(task.params.get("timeout")).isdecimal():
+        yield Warn.REBOOT_WITHOUT_CONDITION.saying(
+            f"{problem}, and timeout limits the wait for the machine, whereas Preflight 2.0 "
+            f"always restarts after that delay: {fix}"
         )
 
 
@@ -336,6 +342,8 @@ BUILTIN = Builtin(
     ansible={"reboot": "{condition: always}"},
     param_hints={
         "reboot_timeout": "write a duration, such as 'timeout: 10m'",
+        "timeout=0": "remove it, and write `condition: always` to restart at once: here the "
+        "timeout limits the wait for the machine, and is no delay",
         "msg": "remove it: the message cannot be set",
         "pre_reboot_delay": "remove it; to wait first, run sleep in a task before this one",
         "post_reboot_delay": "remove it: the task waits until the target is back; for a program "

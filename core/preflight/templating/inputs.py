@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping
-from typing import Literal
+from typing import Literal, cast
 
 import msgspec
 
@@ -25,7 +25,7 @@ _FALSE, _TRUE = ("false", "no", "off", "0", ""), ("true", "yes", "on", "1")
 class Input(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """An input declaration in ``action.yml``. Without a ``type``, any value is accepted."""
 
-    type: Literal["string", "bool", "int", "path"] | None = None
+    type: Literal["string", "bool", "int", "path", "list"] | None = None
     required: bool = False
     default: object = None
     description: str = ""
@@ -64,15 +64,18 @@ class Inputs(msgspec.Struct, frozen=True, kw_only=True):
 
 def coerce(value: object, declaration: Input) -> object:
     """Convert ``value`` to the declared type and check its choices, or raise ``ValueError``."""
-    takes_list = isinstance(declaration, TextOrList) or isinstance(declaration.default, list)
-    if takes_list and isinstance(value, PrintedList):
+    is_list = declaration.type == "list" or isinstance(declaration.default, list)
+    if (is_list or isinstance(declaration, TextOrList)) and isinstance(value, PrintedList):
         value = value.entries
     if isinstance(declaration, TextOrList):
         return _text_or_list(value)
     value, choices = _convert(value, declaration), declaration.choices
-    if value is None or not choices or str(value) in map(str, choices):
+    if value is None or not choices:
         return value
-    raise ValueError(f"must be one of {', '.join(map(repr, choices))}, got {value!r}")
+    for entry in as_list(value) if declaration.type == "list" else [value]:
+        if str(entry) not in map(str, choices):
+            raise ValueError(f"must be one of {', '.join(map(repr, choices))}, got {entry!r}")
+    return value
 
 
 def _text_or_list(value: object) -> object:
@@ -95,6 +98,11 @@ def _convert(value: object, declaration: Input) -> object:
     """Strings and numbers are interchangeable, because command-line values are always strings."""
     if value is None or declaration.type is None:
         return value
+    if declaration.type == "list":
+        if isinstance(value, list):
+            return cast("list[object]", value)
+        actual = "a map" if isinstance(value, dict) else "a single value"
+        raise ValueError(f"must be a list, such as [a, b], got {actual}")
     if isinstance(value, dict | list):
         actual = "a map" if isinstance(value, dict) else "a list"
         raise ValueError(f"must be {_TYPE_NAMES[declaration.type]}, got {actual}")

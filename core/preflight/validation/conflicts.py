@@ -160,6 +160,8 @@ def _identity(claim: Claim) -> tuple[object, ...]:
     kind, *names = claim.subject
     if kind == "path" and isinstance(names[0], str):
         return path_resource(names[0]), names[0].startswith("/")
+    if claim.ignores_case:
+        return tuple(part.lower() if isinstance(part, str) else part for part in claim.subject)
     return claim.subject
 
 

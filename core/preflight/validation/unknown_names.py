@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from preflight.errors import Problem
 from preflight.modules import BUILTINS
 from preflight.parsing.suggest import did_you_mean
-from preflight.project.playbook.ansible import module_offer, needs_ansible
+from preflight.project.playbook.ansible import PREFLIGHT_2_HINTS, module_offer, needs_ansible
 from preflight.project.playbook.model import Playbook, TaskSpec
 
 ModuleKind = Callable[[str], str | None]
@@ -27,7 +27,7 @@ def unknown_modules(
     for task in playbook.tasks:
         if kinds[task.module] is None:
             others = [name for name, kind in kinds.items() if kind]
-            hint = _source_hint(playbook, task) or _ansible_hint(task)
+            hint = _source_hint(playbook, task) or _foreign_hint(task)
             hint = hint or did_you_mean(task.module, [*BUILTINS, *others])
             hint = explain_missing(task.module, hint)
             problems.append(task.problem(f"unknown module {task.module!r}{hint}"))
@@ -46,8 +46,10 @@ def _source_hint(playbook: Playbook, task: TaskSpec) -> str:
     return ""
 
 
-def _ansible_hint(task: TaskSpec) -> str:
-    """Offer Ansible for a module of Ansible's that preflight does not have."""
+def _foreign_hint(task: TaskSpec) -> str:
+    """Say what to do about a module of Ansible or Preflight 2.0 that preflight does not have."""
+    if hint := PREFLIGHT_2_HINTS.get(task.module):
+        return f": {hint}"
     return f": {module_offer(task.module, task.params)}" if needs_ansible(task.module) else ""
 
 

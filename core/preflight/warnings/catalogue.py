@@ -1026,6 +1026,15 @@ class Warn(WarningName):
     **Fix:** Move the folder away first, and write into the profile only after the `user` task.
     """
 
+    REBOOT_WITHOUT_CONDITION = Declared("reboot_without_condition", Default.WARN, Topic.SYSTEM)
+    """A `reboot` task has a bare number as its `timeout`, and no `condition`. In Preflight 2.0,
+    such a task always restarts the machine after that delay. Here, the task restarts the machine
+    only if the operating system asks for that, and `timeout` limits the wait for the machine.
+
+    **Fix:** Write `condition: always`, or `condition: if_needed` if you mean that. Remove a
+    `timeout` that was meant as a delay.
+    """
+
     SCREEN_CHECK_TOO_SHORT = Declared("screen_check_too_short", Default.WARN, Topic.SYSTEM)
     """A `screen` check with `motion: true` saw the screen change, but not often enough to rule out
     a frozen display.

@@ -9,7 +9,7 @@ from preflight.project.playbook.raw import RawAction
 from preflight.templating.inputs import Input
 from preflight_tui.views.text.sanitize import plain
 
-_PLACEHOLDERS = {"bool": "false", "int": "0"}
+_PLACEHOLDERS = {"bool": "false", "int": "0", "list": "[]"}
 
 
 def is_required(spec: Input) -> bool:

@@ -51,8 +51,10 @@ class ChocolateyPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknow
     accepted."""
     source: str | None = None
     """The name or URL of a feed, or a folder on the target."""
+    params: str | None = None
+    """The parameters for the package's installation, such as `/NoDesktopIcon`."""
     args: list[Scalar] = []
-    """Additional arguments for choco, such as `[--params, /NoDesktopIcon]`."""
+    """Additional arguments for choco, such as `[--ignore-dependencies]`."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the package."""
 
@@ -129,6 +131,8 @@ def _arguments(package: ChocolateyPackage) -> list[str]:
         options += ["--version", as_text(package.version), "--allow-downgrade"]
     if package.source:
         options += ["--source", package.source]
+    if package.params and package.ensure == "present":
+        options.append(f"--params={package.params}")
     return [verb, package.id, *options, *map(as_text, package.args)]
 
 
@@ -136,7 +140,7 @@ _MODULE = ChocolateyPackageModule()
 
 
 def _effects(args: Args) -> Effects:
-    claims = claims_on_each(args, "packages", "chocolatey", "id", "version")
+    claims = claims_on_each(args, "packages", "chocolatey", "id", "version", ignore_case=True)
     return Effects(reach="installation", claims=claims)
 
 

@@ -8,6 +8,16 @@ r"""Sets an environment variable.
 Later tasks see the new value at once. Programs on a user's desktop see the new value after the next
 login, and services see it after a reboot.
 
+## Set a variable for another account
+
+```yaml
+- name: Show mode for the kiosk account
+  environment: {name: MODE, value: show, scope: user, user: kiosk}
+```
+
+The task edits that account's registry, [even if the account is logged
+out](registry.md#edit-the-registry-of-an-account-that-is-logged-out).
+
 ## Add a folder to Path or another list
 
 `add` and `remove` change single entries and keep the rest. When the task compares entries, it
@@ -66,8 +76,9 @@ class EnvironmentParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknow
     position: Literal["first", "last"] = "last"
     """Where new entries go. Existing entries do not move."""
     scope: Literal["machine", "user"] = "machine"
-    """`machine` sets the variable for all accounts. `user` sets it for the account that runs the
-    task."""
+    """`machine` sets the variable for all accounts. `user` sets it for one account."""
+    user: str | None = None
+    """With `scope: user`, the account. The default is the account that runs the task."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the variable."""
 
@@ -100,8 +111,12 @@ def bind_environment(args: Args) -> DesiredVariable:
     """Validate the params, without access to a target."""
     params = bind(args, EnvironmentParams)
     hive, path = _KEYS[params.scope]
+    user = (params.user or "").strip()
+    if user and params.scope != "user":
+        raise invalid("user requires scope: user")
     key = DesiredKey(
-        path=f"{params.scope} environment",
+        path=f"environment of {user}" if user else f"{params.scope} environment",
+        user=user,
         hive=hive,
         key=path,
         values=[DesiredValue(name=params.name)],
@@ -211,12 +226,17 @@ _MODULE = ScriptedModule(
     diff=_diff,
     title=_title,
     resource=lambda variable, state: key_resource(variable.key, state),
+    account=lambda variable: variable.key.user,
     is_free_text=_is_free_text,
 )
 
 
 def _effects(args: Args) -> Effects:
-    return Effects(claims=claims_on(args, "variable", "name scope", "value"))
+    return Effects(claims=claims_on(args, "variable", "name scope user", "value"))
+
+
+def _needs_elevation(args: Args) -> bool:
+    return args.get("scope") != "user" or bool(args.get("user"))
 
 
 BUILTIN = Builtin(
@@ -226,7 +246,7 @@ BUILTIN = Builtin(
     bind_environment,
     category="system",
     effects=_effects,
-    elevation=Elevation("unless `scope` is `user`", lambda args: args.get("scope") != "user"),
+    elevation=Elevation("with `scope: machine`, or with `user`", _needs_elevation),
     ansible={
         "win_environment": "{name: EXHIBIT, value: lobby, scope: machine}",
         "win_path": r"{name: Path, add: 'C:\Exhibit'}",

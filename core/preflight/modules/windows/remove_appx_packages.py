@@ -6,9 +6,12 @@
     packages: ["Microsoft.Xbox*", Microsoft.MicrosoftSolitaireCollection]
 ```
 
-Apps that Windows marks as not removable are skipped. If any other app cannot be removed, the task
-removes the remaining apps, and then fails and reports the app that it could not remove. Use
-`ignore_errors` to continue anyway.
+The task skips apps that Windows marks as not removable. It also skips installed frameworks, such as
+`Microsoft.VCLibs`, and reports `ok` for them. Windows can remove a framework that no app depends
+on, so to remove one, run `Remove-AppxPackage` in a [powershell](powershell.md) task.
+
+If any other app cannot be removed, the task removes the remaining apps, and then fails and reports
+the app that it could not remove. Use `ignore_errors` to continue anyway.
 """
 
 from __future__ import annotations

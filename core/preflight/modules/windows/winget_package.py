@@ -15,9 +15,13 @@ winget itself must be 1.4 or newer. On a fresh PC, update "App Installer" in the
 
 ## Set up winget for an account that has never used it
 
-winget must be set up once for each account, and that cannot be done remotely. Log in at the PC
-itself with that account, and run `winget source update` once. Alternatively, use
-[package](package.md) or [chocolatey_package](chocolatey_package.md).
+winget must be set up once for each account. Log in at the PC itself with that account, and run
+`winget source update` once.
+
+To set winget up remotely, or on an edition without winget such as IoT Enterprise LTSC, an
+administrator must provision App Installer for the whole machine. [An action of Preflight
+2.0](../../start/from-preflight-1.md#install-winget-chocolatey-or-scoop) does that. Alternatively,
+use [package](package.md) or [chocolatey_package](chocolatey_package.md).
 
 If you skip this setup, preflight tries to [run winget as
 SYSTEM](../special-cases.md#winget-as-system), which works only for some packages.
@@ -243,7 +247,7 @@ def _arguments(package: WingetPackage, *, scoped: bool) -> list[str]:
 
 
 def _effects(args: Args) -> Effects:
-    claims = claims_on_each(args, "packages", "winget", "id scope", "version")
+    claims = claims_on_each(args, "packages", "winget", "id scope", "version", ignore_case=True)
     return Effects(reach="installation", claims=claims)
 
 

@@ -17,6 +17,8 @@ from preflight.project.root import marked_folder
 BUILTIN_PREFIX = "preflight/"
 _PROJECT_FOLDER = "actions"
 _PROJECT_FOLDERS = (_PROJECT_FOLDER, "roles")  # an Ansible role can stay where it is
+_ONLY_IN_PREFLIGHT_2 = ("preflight/chocolatey", "preflight/scoop", "preflight/winget")
+_PREFLIGHT_2 = "github.com/bluecadet/preflight/internal/stdlib/actions/{}@v2.0.0"
 _REF = re.compile(r"[\w.-]+(/[\w.-]+)*")
 
 
@@ -57,7 +59,9 @@ def find_action(
         )
         short = re.sub(f"^({'|'.join(_PROJECT_FOLDERS)})/", "", ref).removesuffix(f"/{ACTION_NAME}")
         roles = [each for each in candidates if os.path.isdir(each.parent / "tasks")]
-        if short != ref and short in known:
+        if ref in _ONLY_IN_PREFLIGHT_2:
+            hint = f": it is part of Preflight 2.0, so write uses: {_PREFLIGHT_2.format(ref)}"
+        elif short != ref and short in known:
             hint = f"; did you mean {short!r}?"
         elif near_miss := next(filter(None, map(misnamed, candidates)), None):
             hint = f": rename {near_miss} to {ACTION_NAME}"

@@ -118,6 +118,10 @@ MODULE_HINTS = by_name(
         "wait_for_connection": f"remove it: 'reboot' waits itself{Advice.WAIT_FOR_TARGETS}",
     }
 )
+PREFLIGHT_2_HINTS = {
+    "scoop_package": "this module of Preflight 2.0 is not supported: use 'winget_package' or "
+    "'chocolatey_package', or run scoop.cmd with 'powershell'"
+}
 _RESET_CONNECTION = (
     "remove it: tasks with 'become' get new groups and /etc/environment by themselves; for other "
     "tasks, or after a script, see 'preflight help reset_connection'"
@@ -217,7 +221,9 @@ def keyword_hint(key: str) -> str:
 
 
 def module_hint(key: str, builtins: Builtins, params: object = None) -> str:
-    """Return what to use instead of an Ansible module, or "" if ``key`` is not one."""
+    """Return what to use instead of another program's module, or "" if ``key`` is not one."""
+    if key in PREFLIGHT_2_HINTS:
+        return PREFLIGHT_2_HINTS[key]
     is_qualified = key.startswith(_COLLECTIONS)
     name = key.rpartition(".")[2] if is_qualified else key
     if (name, params) == ("meta", "reset_connection"):

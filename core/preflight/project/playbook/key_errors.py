@@ -151,6 +151,8 @@ def _with_value_hint(error: Violation, params: object, hints: Mapping[str, str])
     if error.key or not error.path:
         return error
     value = dict(texts_with_paths((), params)).get(error.path)
+    if value is None and len(error.path) == 1:  # such as a number
+        value = as_dict(params).get(str(error.path[0]))
     hint = hints.get(f"{error.path[-1]}={value}")
     return error._replace(message=f"{error.message}: {hint}") if hint else error
 

@@ -62,9 +62,10 @@ CASES = [
 # These have a test below, and one for all output formats in tests/e2e/secrets.
 ON_REAL_FILES = "authorized_key file file_key file_line"
 # These show only names, paths, numbers, digests and states, or have no diff.
-WITHOUT_FREE_TEXT = """archive assert automatic_logon chocolatey_package debug directory download
-    firewall_rule group hostname package power_plan powershell reboot remove_appx_packages screen
-    shell stat symlink sync system_package timezone user wait windows_feature winget_package"""
+WITHOUT_FREE_TEXT = """archive assert automatic_logon choco_package chocolatey_package debug
+    directory download firewall_rule group hostname package power_plan powershell reboot
+    remove_appx_packages screen shell stat symlink sync system_package timezone user wait
+    windows_feature winget_package"""
 
 
 def context(**fields):
