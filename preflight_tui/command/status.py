@@ -228,5 +228,6 @@ def _fields(status: TargetStatus) -> dict[str, object]:
             "is_awaited",
             "is_closed",
             "follows_change",
+            "journal",
         ),
     }

@@ -33,7 +33,7 @@ async def digest_checks(
     prepared: Prepared, plans: Sequence[TargetPlan], key: bytes
 ) -> dict[str, str]:
     """Digest what each target's health checks would run, with their files as they are now."""
-    if not (plans := [plan for plan in plans if plan.health]):
+    if not (plans := [plan for plan in plans if plan.checks]):
         return {}
     playbook, digests = prepared.playbook, Digests(key)
     bases, program = basis_digests(prepared, digests), cache(plugin_digest)

@@ -759,7 +759,7 @@ class Engine:
             halted_at=self._waves.halted_at if request.dry_run else [],
             sources=task_sources(prepared.playbook),
             plugin_digests={} if request.bundle else plugin_digests(prepared),
-            has_health=prepared.playbook.has_health,
+            has_health=prepared.has_health,
             health_only=request.health == "only",
             read_only=prepared.is_read_only_command,
             lacks_approved_target=bool(self._missing_approved_targets()),

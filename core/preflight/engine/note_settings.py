@@ -54,7 +54,7 @@ def note_settings(
         retried=dict.fromkeys((p.host.name for p in prepared.plans if p.tasks), retried_run),
         retried_bases=_common_bases(retried) if retried else {},
         recorded_stops={name: _stop(prepared, name, run, outcome) for name, run, outcome in halted},
-        unchecked=frozenset(plan.host.name for plan in prepared.plans if not plan.health),
+        unchecked=frozenset(plan.host.name for plan in prepared.plans if not plan.checks),
         trusted_checks=_trusted_checks(prepared) if has_waves else {},
         origin=origin_of(request.rollout.over(playbook.rollout)),
         has_tags=bool(request.tags or request.skip_tags),
@@ -68,7 +68,7 @@ def note_settings(
 
 
 def _trusted_checks(prepared: Prepared) -> dict[str, frozenset[str]]:
-    if not any(plan.health for plan in prepared.plans):
+    if not any(plan.checks for plan in prepared.plans):
         return {}
     folder, playbook = prepared.project.folder, prepared.playbook_name
     return {

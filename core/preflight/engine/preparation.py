@@ -173,6 +173,12 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return not (self.request.dry_run or self.is_read_only_command)
 
     @property
+    def has_health(self) -> bool:
+        """Whether the playbook has health checks, or watched services on these targets."""
+        has_services = any(plan.service_tasks or plan.leaves_out_services for plan in self.plans)
+        return self.playbook.has_health or has_services
+
+    @property
     def state_paths(self) -> StatePaths:
         request = self.request
         working_dir = request.folder or Path.cwd()
@@ -224,7 +230,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         if self.out_of_service and not self.plans:
             return None
         options, retry = self.request.rollout.over(self.playbook.rollout), self.request.retry
-        has_health = any(plan.health_of_apply for plan in self.plans)
+        has_health = any(plan.health_of_apply or plan.service_tasks for plan in self.plans)
         targets = [plan.host.name for plan in self.plans]
         unproven = set(retry.unproven if retry else ())
         without_tasks = {plan.host.name for plan in self.plans if not plan.tasks}
@@ -603,8 +609,13 @@ def plan_request(
         with_health=request.health != "auto" or not request.dry_run,
     )
     plans = with_facts_for_files(plans, playbook.path)
+    if any(plan.service_tasks or plan.leaves_out_services for plan in plans):
+        from preflight.plan.watched_services import only_if_watched  # many runs have no service
+
+        is_command = is_script_in(runs_folder(project.folder), playbook.path)
+        plans = only_if_watched(plans, is_command=is_command)
     if request.health == "only":
-        plans = [plan for plan in plans if plan.health]
+        plans = [plan for plan in plans if plan.checks]
         if hosts and not plans:
             message = "has no health checks for these targets: see 'preflight help health'"
             problems.append(Problem(message, file=str(request.playbook)))

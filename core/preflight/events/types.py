@@ -559,6 +559,8 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     ``is_display_down``: it is unknown because the display is absent, switched off or frozen.
     ``is_closed``: it is unknown because of the ``screen_hours``, and does not affect the verdict.
     ``digest`` identifies the check with its values. Only records of 0.5 have ``is_new``.
+    The watched services are one check with an item for each. ``journal`` has the last lines of the
+    first service that is unhealthy.
     """
 
     key: str
@@ -574,6 +576,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     exit_code: int | None = None
     is_display_down: bool = False
     is_closed: bool = False
+    journal: list[str] = []
 
 
 class HealthStarted(Event, frozen=True, kw_only=True, tag="health_started"):
@@ -608,6 +611,11 @@ class HealthChecked(Event, frozen=True, kw_only=True, tag="health_checked"):
     def closed_check(self) -> CheckOutcome | None:
         """The first check that a kiosk's ``screen_hours`` have left unjudged."""
         return next((check for check in self.checks if check.is_closed), None)
+
+    @property
+    def journal(self) -> list[str]:
+        """The last lines in the journal of a service that has crashed."""
+        return [line for check in self.checks for line in check.journal]
 
 
 class NotedHalts(msgspec.Struct, frozen=True, kw_only=True):

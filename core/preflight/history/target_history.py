@@ -135,6 +135,7 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     is_awaited: bool = False
     is_closed: bool = False
     follows_change: bool = False
+    journal: list[str] = []  # as in ``health_checked``
 
     @property
     def is_app_stopped(self) -> bool:
@@ -524,6 +525,7 @@ class _Summary:
                 check_keys=keys,
                 failed_check=next(failed, ""),
                 cause=event.cause,
+                journal=event.journal,
                 is_unreachable=event.is_unreachable,
             )
             if event.verdict == "healthy":

@@ -17,6 +17,8 @@ changes nothing, and reports `ok`.
 
 A service that the task starts must still be running one second later. Otherwise the task fails and
 shows the unit's journal. A unit in systemd's state `failed` counts as stopped.
+Afterwards, preflight [watches the service for crashes](../../guides/health.md#watch-a-service),
+unless the task has `watch: false`.
 
 `automatic` *enables* the unit, and the units that its `Also=` names. Some units cannot be enabled
 because other units start them, such as `dbus` or a mount from `/etc/fstab`, and the task leaves
@@ -356,6 +358,9 @@ class ServiceParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     prevents it from starting."""
     user: AccountName | None = None
     """Linux only: manages a unit of this account, as with `systemctl --user`."""
+    watch: bool = True
+    """Linux only: with `false`, a crash of the service does not make the machine
+    [unhealthy](../../guides/health.md#watch-a-service)."""
     ensure: Literal["present", "absent"] = "present"
     """Windows only: `absent` stops and removes the service."""
     execute: str = ""
@@ -790,7 +795,9 @@ def _start_steps(params: ServiceParams, unit: Unit) -> list[str]:
     steps = ["verb=restart" if params.state == "restarted" else "verb=start"]
     if params.state == "reloaded" and unit.active in _RUNNING:
         steps = ["verb=reload"]
-    if unit.active == "failed":  # clear the start rate limit after a crash loop
+    # Clear the start rate limit after a crash loop, and the count of restarts: the health check
+    # would take a restart by this task for one more crash.
+    if steps != ["verb=reload"]:
         steps.append('systemctl reset-failed -- "$unit" 2>/dev/null')
     steps += [_START, _CONFIRM_CONDITIONS]
     return [*steps, _CONFIRM_RUNNING] if unit.is_daemon else steps

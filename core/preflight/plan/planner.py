@@ -25,10 +25,10 @@ from preflight.errors import ConfigError, Problem
 from preflight.events import Basis
 from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.plan.inventory import inventory_of
-from preflight.plan.tags import ALL, is_selected
+from preflight.plan.tags import ALL, NEVER, is_selected
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
-from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
+from preflight.project.playbook.model import HEALTH_PREFIX, Playbook, TaskSpec, actions_of
 from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.playbook.task_texts import Text, all_texts
 from preflight.project.variables import parse_override
@@ -39,6 +39,11 @@ from preflight.templating.scope import TargetNames
 from preflight.templating.tags import is_template
 
 _FACTS = re.compile(r"\b(facts(?!\.os\.family\b)|env)\b")  # the login knows the family
+
+SERVICES_CHECK = TaskSpec(
+    key=f"{HEALTH_PREFIX}(services)", name="Services", module="service", params={}
+)
+"""Stands for the watched services in a list of health checks. It never runs as a task."""
 
 
 class PlannedModule(Protocol):
@@ -69,6 +74,9 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
 
     ``health`` holds the health checks that this run evaluates after the tasks. A target
     ``in_waves`` evaluates them before as well, and begins only if its rollout admits it.
+
+    ``service_tasks`` decide which services are watched (``watched_services.py``), even in a run
+    that leaves those tasks out. The tags select them like health checks.
     """
 
     host: Host
@@ -89,6 +97,9 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     own_facts: dict[str, str | dict[str, str]] = {}
     health: list[TaskSpec] = []
     health_of_apply: list[TaskSpec] = []  # what a review binds, even if this run leaves them out
+    service_tasks: list[TaskSpec] = []
+    leaves_out_services: bool = False  # the tags exclude a task from ``service_tasks``
+    with_health: bool = True  # an ordinary dry run evaluates no health check
     in_waves: bool = False
     review_applied_by: str = ""  # the run that has already run the review's commands on this target
     runs_all_checks: bool = False  # and not only those up to the first unhealthy one
@@ -107,6 +118,12 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     def left_out_by_flags(self) -> frozenset[str]:
         """The keys of the tasks that would run without ``--tags`` and ``--skip-tags``."""
         return self.skipped_by_tag - self.dormant
+
+    @property
+    def checks(self) -> list[TaskSpec]:
+        """All that gives this run a verdict: the watched services, and the health checks."""
+        has_services = self.with_health and self.service_tasks
+        return [SERVICES_CHECK, *self.health] if has_services else self.health
 
     @property
     def all_tasks(self) -> list[TaskSpec]:
@@ -171,11 +188,18 @@ def plan(
         """Return the part of a plan that all hosts with these tasks share."""
         selected = selected_keys(tasks)
         checks = [task for task in tasks if task.is_health and task.key in selected]
+        services = [task for task in tasks if task.module == "service" and not task.is_health]
+        services = services if "service" in builtins else []  # a plugin may replace the module
+        watching = [
+            task
+            for task in services
+            if is_selected(task.tags, tags, skip_tags, with_usual=with_usual or with_tasks)
+        ]
         tasks = [task for task in tasks if (with_health if task.is_health else with_tasks)]
         skipped = frozenset(task.key for task in tasks if task.key not in selected)
         usual = {task.key for task in tasks if is_selected(task.tags, (), (), with_usual=True)}
         running = [task for task in tasks if task.key not in skipped]
-        needs_facts = _tasks_use_facts(_evaluated(tasks, skipped), playbook.plugins)
+        needs_facts = _tasks_use_facts([*_evaluated(tasks, skipped), *watching], playbook.plugins)
         if not needs_facts:
             needs_facts = any(map(_file_depends_on_facts, _file_owners(running, tasks, builtins)))
         return TargetPlan(
@@ -184,6 +208,11 @@ def plan(
             tasks=[task for task in tasks if not task.is_health],
             health=[task for task in tasks if task.is_health],
             health_of_apply=checks if with_tasks else [],
+            service_tasks=watching,
+            leaves_out_services=any(
+                task not in watching and NEVER not in task.tags for task in services
+            ),
+            with_health=with_health,
             skipped_by_tag=skipped,
             dormant=skipped - usual,
             modules={task.module: kind for task in tasks if (kind := kinds[task.module])},
@@ -244,7 +273,7 @@ def _texts_with_ansible_names(
 ) -> str:
     """Return the templates and conditions that may read Ansible's facts, as one text."""
     tasks = _evaluated(plan.all_tasks, plan.skipped_by_tag)
-    tasks += _file_owners(tasks, plan.all_tasks, builtins)
+    tasks += [*_file_owners(tasks, plan.all_tasks, builtins), *plan.service_tasks]
     return "\n".join(text for text in _templates(tasks, configs) if "ansible_" in text)
 
 

@@ -54,7 +54,7 @@ def plan_retry(plans: Sequence[TargetPlan], retry: Retry) -> list[TargetPlan]:
         # A target without remaining tasks stays only if its health is still in doubt.
         is_requested = any(covers(path, name) for path in retry.paths)
         is_in_doubt = name in retry.unproven or not retry.targets.get(name)
-        if not tasks and not (plan.health and is_requested and is_in_doubt):
+        if not tasks and not (plan.checks and is_requested and is_in_doubt):
             continue
 
         # The completed tasks matter only if more tasks run, or the target has yet to pass its wave.
@@ -185,7 +185,7 @@ def with_watched_targets(
     by_name = {plan.host.name: plan for plan in remaining}
     for plan in plans:
         name = plan.host.name
-        if plan.health and name in retry.passed and any(covers(path, name) for path in retry.paths):
+        if plan.checks and name in retry.passed and any(covers(path, name) for path in retry.paths):
             watched = msgspec.structs.replace(
                 plan,
                 tasks=[],

@@ -66,4 +66,5 @@ def _may_need(plan: TargetPlan) -> bool:
         return False
     if plan.health or plan.health_of_apply:  # a screen is captured with sudo, even without become
         return True
-    return any(task.become is not None and not task.become.get("password") for task in plan.tasks)
+    tasks = (*plan.tasks, *plan.service_tasks)
+    return any(task.become is not None and not task.become.get("password") for task in tasks)

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 
 from preflight.history.target_history import TargetHistory
+from preflight.plan.planner import SERVICES_CHECK
 from preflight.status.playbooks import LoadedPlaybook, masked_scopes
 
 
@@ -47,4 +48,9 @@ async def _identities(playbook: LoadedPlaybook, target: str) -> dict[str, Hashab
     for check in plan.health:
         basis = await playbook.bases.of(playbook.inputs(check, scopes.of(check)), plan.host, {})
         identities[check.key] = playbook.locations[check.key], basis.task, basis.variables
+    if plan.service_tasks:
+        from preflight.plan.watched_services import watched_services  # many have no service
+
+        units = frozenset((each.unit, each.user) for each in watched_services(plan))
+        identities[SERVICES_CHECK.key] = units or playbook.name
     return identities

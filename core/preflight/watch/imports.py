@@ -15,6 +15,7 @@ from collections.abc import Hashable, Mapping
 from msgspec.structs import replace
 
 from preflight.history.target_history import TargetHistory
+from preflight.plan.planner import SERVICES_CHECK
 from preflight.project.playbook.model import TaskSpec
 from preflight.status.playbooks import BrokenPlaybook, LoadedPlaybook
 from preflight.watch.observation import health_causes, task_cause
@@ -27,7 +28,7 @@ def import_count(playbook: LoadedPlaybook | BrokenPlaybook) -> int:
 def needs_own_run(playbook: LoadedPlaybook, target: str, history: TargetHistory) -> bool:
     """Return whether the status holds a result that no run of an importer would replace."""
     health = history.health.get(playbook.name)
-    checks = {check.key for check in playbook.plans[target].health}
+    checks = {check.key for check in playbook.plans[target].checks}
     if health is not None and not checks.issuperset(health.check_keys or ()):
         return True
     attempt = history.read_ledger().attempts.get(playbook.name)
@@ -45,8 +46,11 @@ def causes_in(
     causes = {playbook.name: importer.name}
     for task in ours.tasks:
         causes[task_cause(playbook.name, task.key)] = task_cause(importer.name, keys[task.key])
-    their_checks = health_causes(importer.name, theirs.health)
-    for key, paths in health_causes(playbook.name, ours.health).items():
+    if ours.service_tasks and not theirs.service_tasks:
+        return None
+    keys[SERVICES_CHECK.key] = SERVICES_CHECK.key
+    their_checks = health_causes(importer.name, theirs.checks)
+    for key, paths in health_causes(playbook.name, ours.checks).items():
         causes |= dict.fromkeys(paths, their_checks[keys[key]][0])
     return causes
 

@@ -29,6 +29,7 @@ from preflight.errors import Reason
 from preflight.events import CheckOutcome, HaltNotice, HealthChecked, TaskFinished
 from preflight.events.masking import truncate
 from preflight.history.halts import describe_halt_with_fix
+from preflight.plan.planner import SERVICES_CHECK
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.watch import Kind
 from preflight.run.state.digests import canonical_json
@@ -293,6 +294,8 @@ class Observation:
             elif not check.ignored:
                 subject = f"{check.name}: item {item.name}"
                 detail = f"{subject}: {item.message}"
+                if check.key == SERVICES_CHECK.key:
+                    subject, detail = item.name, f"{item.name} {item.message}"
                 self.found(
                     f"{cause}#{item.key}",
                     item.verdict,

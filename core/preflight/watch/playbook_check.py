@@ -65,7 +65,7 @@ def as_pass(
         if plan.host.name in targets
     ]
     if not with_tasks:
-        plans = [_without_tasks(plan) for plan in plans if plan.health]
+        plans = [_without_tasks(plan) for plan in plans if plan.checks]
     request = replace(
         prepared.request,
         dry_run=True,
@@ -156,7 +156,7 @@ class PlaybookCheck:
                 self._deadlines[target] = time.monotonic() + self._timeout_s
             case TargetReady():
                 observation.passed(LOGIN)
-                if not self._plans[target].health:
+                if not self._plans[target].checks:
                     observation.needs_no_verdict(self._name)
                     visit.is_checking_tasks = True
             case Diagnostic(code=Warn.NEWER_COMMIT):
@@ -175,7 +175,7 @@ class PlaybookCheck:
                 elif event.status == "ignored" or event.reason == Reason.UNKNOWN_VALUE:
                     self._unchecked[target].add(event.task)
             case HealthChecked() if not observation.is_unreachable:
-                observation.add_health(self._name, self._plans[target].health, event)
+                observation.add_health(self._name, self._plans[target].checks, event)
                 visit.is_checking_tasks = bool(self._plans[target].tasks)
                 if event.verdict in ("unhealthy", "unknown"):
                     self._with_finding.add(target)

@@ -399,5 +399,5 @@ def _has_no_health(playbook: LoadedPlaybook | BrokenPlaybook, status: TargetStat
     if playbook.prepared is None or playbook.name in status.history.health:
         return False
     return not any(
-        plan.health for plan in playbook.prepared.plans if plan.host.name == status.host.name
+        plan.checks for plan in playbook.prepared.plans if plan.host.name == status.host.name
     )

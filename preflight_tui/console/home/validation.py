@@ -98,7 +98,7 @@ def _report(playbook: Path, variables: list[str], executable_location: Path) -> 
             name=prepared.playbook.name,
             targets=[plan.host.name for plan in prepared.plans] if has_targets else None,
             rollout=prepared.playbook.rollout,
-            has_health=prepared.playbook.has_health,
+            has_health=prepared.has_health,
             tasks=tasks,
             steps=steps,
             tags=sorted({tag for task in prepared.playbook.tasks for tag in task.tags}),

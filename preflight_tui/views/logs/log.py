@@ -158,6 +158,7 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
             return [LogRow(ts, "health", f"checking ({event.phase})")]
         case HealthChecked():
             lines = [f"{check.name}: {check.verdict}: {check.message}" for check in event.checks]
+            lines += [f"| {plain(line)}" for line in event.journal]
             is_told = event.reason in (f"{check.name}: {check.message}" for check in event.checks)
             reason = "" if is_told else event.reason
             verdict = ": ".join(filter(None, (event.verdict or "no verdict", reason)))

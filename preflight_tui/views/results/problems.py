@@ -354,7 +354,7 @@ class Problems:
             self._forget(Kind.UNHEALTHY, event.target)
             # A failed task explains why a check's command was never installed.
             if not (Kind.FAILED in self.kinds_of(event.target) and _only_lacks_commands(event)):
-                self._add(Kind.UNHEALTHY, event, event.reason)
+                self._add(Kind.UNHEALTHY, event, event.reason, output=event.journal)
         elif event.verdict == "unknown":
             self._add(Kind.HEALTH_UNKNOWN, event, event.reason)
         for check in event.checks:

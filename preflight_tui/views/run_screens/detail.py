@@ -369,6 +369,7 @@ def _target_lines(store: Store, number: int) -> list[Parts]:
         lines.append(
             label("health", [(verdict, style), (f" {one_line(check.name + message)}", "")])
         )
+        lines += [label("journal", [(plain(line), "muted")]) for line in check.journal]
     if row.message and row.message != row.reason:
         lines.append(label("message", [(row.message, "")]))
     return lines

@@ -161,7 +161,11 @@ def detail_lines(
 
     ``own_facts`` names the custom facts that the project defines now.
     """
-    lines = [*cause_lines(status, now), *fact_lines(status, now), [], [("Variables", "title")]]
+    lines = [*cause_lines(status, now), *fact_lines(status, now)]
+    for health in status.measured_verdicts:
+        if health.verdict == "unhealthy" and health.journal:
+            lines += [[], [("Journal", "title")], *([(plain(it), "")] for it in health.journal)]
+    lines += [[], [("Variables", "title")]]
     for variable in variables:
         overridden = "".join(f", overrides {layer}" for layer, _ in variable.over)
         origin = (plain(f"  from {variable.layer}{overridden}"), "muted")

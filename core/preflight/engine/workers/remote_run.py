@@ -100,7 +100,7 @@ class RemoteTargetRun(TargetRun):
     async def check_health(
         self, *, retries_connection: bool = False, ends_soak: bool = False
     ) -> HealthChecked | None:
-        if not self._plan.health or self._context.control.request_for(self.name) is not None:
+        if not self._plan.checks or self._context.control.request_for(self.name) is not None:
             return None
         send = self._assign(self)
         if send is None:

@@ -361,7 +361,9 @@ class Rollout:
         members = self._members
         is_running = await self._until(lambda: not members.count(*IN_ROUND, State.IN_DOUBT))
         if is_running and self._plan.soak_ms and members.count(State.SOAKING):
-            if self._plan.soaks_last or self._do_others_wait():
+            # The plan may expect services that prove to be one-shot units, or those of Windows.
+            is_watching = any(member.check_keys for member in members)
+            if self._plan.soaks_last or (is_watching and self._do_others_wait()):
                 self._emit_wave(wave, "soaking", members.having(State.SOAKING))
                 await self._soak()
             else:

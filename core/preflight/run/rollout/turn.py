@@ -19,7 +19,7 @@ from preflight.interfaces.target import Target
 from preflight.notes.changes import file_prefix
 from preflight.notes.keeper import NoteKeeper
 from preflight.notes.storage import are_as_at_login
-from preflight.plan.planner import TargetPlan
+from preflight.plan.planner import SERVICES_CHECK, TargetPlan
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.rollout.changes import hash_sources, identify
@@ -85,6 +85,7 @@ class Turn:
                 checks |= identify(resolve_task(context, spec), plan, ()).values
         self._has_fault = bool(failed_checks(health))
         trusted = self._note.trusted_checks(health) if health else frozenset[str]()
+        trusted |= checks & {SERVICES_CHECK.key}  # a crash expects no change
         first_check = replace(self._result(), checks=frozenset(checks), trusted_checks=trusted)
         await self._gate.report(self._name, first_check)
 

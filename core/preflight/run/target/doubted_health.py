@@ -12,6 +12,7 @@ from collections.abc import Collection
 from msgspec.structs import replace
 
 from preflight.events import CheckOutcome, HealthChecked
+from preflight.plan.planner import SERVICES_CHECK
 
 _DOUBT = "it may expect a change that the machine is still missing"
 
@@ -37,7 +38,7 @@ def _is_fault(check: CheckOutcome) -> bool:
 
 
 def _doubted(check: CheckOutcome) -> CheckOutcome:
-    if not _is_fault(check):
+    if not _is_fault(check) or check.key == SERVICES_CHECK.key:  # a crash expects no change
         return check
     items = [_doubted(item) for item in check.items]
     return replace(check, verdict="unknown", message=f"{check.message} ({_DOUBT})", items=items)

@@ -19,7 +19,7 @@ import asyncio
 import hashlib
 import time
 from collections import Counter, deque
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import cast
@@ -69,9 +69,11 @@ async def evaluate_health(
     context: TargetContext,
     phase: HealthPhase,
     before: HealthChecked | None,
+    check_services: Callable[[], Awaitable[CheckOutcome | None]],
 ) -> HealthChecked | None:
     """Run the checks in order up to the first unhealthy one; return ``None`` after a cancel.
 
+    The watched services come first, because their crashes count from the last task on.
     A rollout compares each check with its outcome ``before`` the change, so it runs them all on a
     target that had a fault then. Emits ``health_started``, and leaves it to the caller to emit
     the result.
@@ -98,6 +100,12 @@ async def evaluate_health(
     undecided: set[str] = set()  # checks without a usable result; their dependents are left out
     had_fault = before is not None and before.verdict in ("unhealthy", "unknown")
     runs_all = plan.runs_all_checks or phase == "before" or had_fault
+    if services := await check_services():
+        outcomes.append(services)
+        if services.verdict == "unhealthy" and not runs_all:
+            checks = []
+    if context.control.request_for(name) is not None:
+        return None
     for spec in checks:
         if not undecided.isdisjoint(spec.depends_on):
             undecided.add(spec.key)
@@ -122,7 +130,8 @@ async def evaluate_health(
         cause=decisive.message if decisive and verdict == "unhealthy" else "",
         checks=outcomes,
         picture=b"" if (phase, verdict) == ("soak", "healthy") else pictures[0],
-        partial=any(spec.key in plan.left_out_by_flags for spec in plan.health),
+        partial=plan.leaves_out_services
+        or any(spec.key in plan.left_out_by_flags for spec in plan.health),
         elapsed_ms=round((time.monotonic() - start) * 1000, 1),
     )
 

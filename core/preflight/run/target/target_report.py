@@ -128,7 +128,7 @@ class TargetReport:
                 ],
                 health=[
                     PlannedTask(key=task.key, name=display_name(task, plan), module=task.module)
-                    for task in plan.health
+                    for task in plan.checks
                 ],
             )
         )
@@ -200,7 +200,7 @@ class TargetReport:
             return self.finished(status, reason=Reason.NOT_AS_REVIEWED)
         if status == "ok" and (error := self._context.run.warning_gate.remaining_error(self._name)):
             return self.failed(error)
-        if status != "ok" or not self._plan.health:
+        if status != "ok" or not self._plan.checks:
             return self.finished(status)
         if health is None:
             message = "cancelled before its health was known"
@@ -223,7 +223,7 @@ class TargetReport:
         self, phase: HealthPhase, reason: str, *, is_unreachable: bool = False
     ) -> HealthChecked | None:
         """Report that the health checks, if there are any, could not run."""
-        if not self._plan.health:
+        if not self._plan.checks:
             return None
         reason = " ".join(self._context.mask(reason).split())
         return self.report_health(

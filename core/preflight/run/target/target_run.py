@@ -35,7 +35,7 @@ from msgspec.structs import asdict, replace
 
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason, TargetOfflineError
-from preflight.events import Counts, HealthChecked, HealthPhase
+from preflight.events import CheckOutcome, Counts, HealthChecked, HealthPhase
 from preflight.interfaces.logins import observe_logins
 from preflight.interfaces.target import NO_SHELL, Target
 from preflight.notes.keeper import NoteKeeper
@@ -69,6 +69,7 @@ if TYPE_CHECKING:
     from preflight.run.rollout.gate import Gate, Stage
     from preflight.run.rollout.turn import Turn
     from preflight.run.target.machine_lock import MachineLock
+    from preflight.run.target.services import ServiceWatch
 
 Ending = Callable[[], str]
 """Reports the target's end and returns its status, once the connection is closed."""
@@ -87,6 +88,7 @@ class TargetRun:
         self._turn: Turn | None = None  # in a rollout
         self._lock: MachineLock | None = None  # of the latest login
         self._has_begun_turn = False
+        self._services: ServiceWatch | None = None
 
     @property
     def counts(self) -> Counts:
@@ -468,9 +470,9 @@ class TargetRun:
         Returns ``None`` if the target has no health checks or is cancelled. With
         ``retries_connection``, an offline target gets as many retries as its checks have.
         """
-        if not self._plan.health:
+        if not self._plan.checks:
             return None
-        retries = max(check.retries for check in self._plan.health) if retries_connection else 0
+        retries = max(check.retries for check in self._plan.checks) if retries_connection else 0
         try:
             target = self._note.attach(self._context.make_target(self._plan.host))
             try:
@@ -498,7 +500,7 @@ class TargetRun:
         ends_soak: bool = False,
     ) -> HealthChecked | None:
         """Evaluate and report the health. Return ``None`` without checks or after a cancel."""
-        if not self._plan.health:
+        if not self._plan.checks:
             return None
         if self._plan.in_pass and phase in self.health:  # it was judged ahead of the tasks
             return self.health[phase]
@@ -513,7 +515,8 @@ class TargetRun:
         if difference := await health_difference(self._plan, context):
             return self.report.health_unknown(phase, difference)
         before = self.health.get("before")
-        health = await evaluate_health(self._plan, context, phase, before)
+        check_services = partial(self._check_services, context, phase)
+        health = await evaluate_health(self._plan, context, phase, before, check_services)
         if health and phase == "soak" and health.verdict in ("unhealthy", "unknown"):
             others = self.report.change_tracker.applies_since_login(context.target.account)
             if others:
@@ -525,6 +528,26 @@ class TargetRun:
                     health, self.health, ends_soak=ends_soak
                 )
         return health and self.report.report_health(health)
+
+    async def _check_services(
+        self, context: TargetContext, phase: HealthPhase
+    ) -> CheckOutcome | None:
+        if not self._plan.service_tasks:
+            return None
+        from preflight.run.target.services import ServiceWatch  # many runs have no service
+
+        self._services = self._services or ServiceWatch(self._plan)
+        is_after_apply = phase != "before" and not context.dry_run
+        statuses = self.report.outcomes.statuses if is_after_apply else {}
+        with suppress(Stopped):
+            async with context.control.scope(self.name):
+                return await self._services.check(
+                    context,
+                    [key for key, status in statuses.items() if status == "skipped"],
+                    ends_tasks=is_after_apply and phase == "after",
+                    is_changed=self.counts.changed > 0,
+                )
+        return None
 
     @asynccontextmanager
     async def _target_context(self, target: Target, scope: Scope) -> AsyncGenerator[TargetContext]:

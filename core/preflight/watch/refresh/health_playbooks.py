@@ -182,7 +182,7 @@ def _health_only(prepared: Prepared, machines: Collection[str]) -> Prepared:
     """Plan again without the tasks, so that no facts are collected for them."""
     settings = {"keep_runs": 0, "processes": 1}  # it prunes no run of others
     request = replace(prepared.request, dry_run=True, health="only", settings=settings)
-    hosts = [plan.host for plan in _plans_for(prepared, machines) if plan.health]
+    hosts = [plan.host for plan in _plans_for(prepared, machines) if plan.checks]
     if not hosts:
         return replace(prepared, request=request, plans=[])
     plans, _ = plan_request(request, prepared.playbook, prepared.project, hosts, prepared.discovery)

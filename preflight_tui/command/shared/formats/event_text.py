@@ -144,6 +144,7 @@ class TextView:
         self._transfer_reports: Counter[tuple[str, str]] = Counter()  # by target and path
         self._verifying: set[tuple[str, str]] = set()  # their last report would add nothing
         self._unreachable: set[str] = set()
+        self._with_own_checks: set[str] = set()  # and not only services, which may not be watched
         self._unstarted: set[str] = set()  # targets of which it was said why no task runs
         self._begun: set[str] = set()  # targets with a task that has ended without being skipped
         self._explained: set[str] = set()  # targets with a line of their own among the failures
@@ -197,6 +198,8 @@ class TextView:
                 self._run_started(event)
             case TargetStarted():
                 self._totals[event.target] = 0 if self._script else len(event.tasks)
+                if any(check.module != "service" for check in event.health):
+                    self._with_own_checks.add(event.target)
                 if self._actions.folds_steps or not self._verbose:
                     self._actions.plan(event)
                 background = [task for task in event.tasks if task.background]
@@ -324,6 +327,9 @@ class TextView:
     def _health_checked(self, event: HealthChecked) -> None:
         if event.target in self._unreachable and event.phase == "after":
             return
+        is_asked_for = event.target in self._with_own_checks or self._results.run.health_only
+        if event.verdict is None and not is_asked_for:
+            return
         label = {"before": "health before: ", "after": "health: ", "soak": "soak: "}[event.phase]
         if is_not_set_up(event) and not self._verbose:
             self._write_event(event, label, "not set up yet")
@@ -340,6 +346,8 @@ class TextView:
                 self._write_detail(f"{check.name}: {check.verdict}{note}: {check.message}")
         if not (self._verbose and event.checks):
             self._write_detail(event.reason)
+        if event.phase != "before":
+            self._write_detail("\n".join(f"| {line}" for line in event.journal))
         if event.reason and event.phase != "before":
             kind = "unhealthy" if event.verdict == "unhealthy" else "health unknown"
             failure = (kind, f"{event.target}: ", event.reason)

@@ -195,7 +195,7 @@ class _Report:
         case, suite = self._case(event, "health"), self._suite(event.target)
         case.set("time", f"{event.elapsed_ms / 1000:.3f}")
         if event.verdict == "unhealthy":
-            self._fail(event, case, "failure", Reason.UNHEALTHY, event.reason)
+            self._fail(event, case, "failure", Reason.UNHEALTHY, event.reason, event.journal)
         elif event.verdict == "unknown":
             self._fail(event, case, "error", Reason.HEALTH_UNKNOWN, event.reason)
         _set_totals(suite, float(suite.get("time", 0)) * 1000)

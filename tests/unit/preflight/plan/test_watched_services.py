@@ -27,7 +27,12 @@ def units(*tasks, **variables):
         ([service("a"), service("b", "stopped", when=False)], True),
         ([service("a"), service("b", "stopped", tags=["never"])], True),
         ([service("a", params={"watch": False})], False),
+        ([service("a", params={"watch": "false"})], False),
         ([service("a", name="player.timer")], False),
+        ([service("a", "restarted", on_change=["x"])], True),
+        ([service("a"), service("b", "stopped", on_change=["x"])], True),
+        ([service("a", params={"watch": False}), service("b", on_change=["x"])], False),
+        ([service("a"), service("b", params={"watch": False}, on_change=["x"])], False),
     ],
 )
 def test_the_last_task_that_sets_the_state_decides(tasks, is_watched):
