@@ -780,12 +780,14 @@ class WaveChanged(Event, frozen=True, kw_only=True, tag="wave_changed"):
     """A wave starts ``targets``, starts to soak them, or has passed with them.
 
     ``wave`` counts from 1. A wave is ``running`` again for the targets that waited for proof.
+    ``split`` says why a wave starts only some of its targets.
     """
 
     wave: int
     name: str
     state: WaveState
     targets: list[str]
+    split: str = ""
 
 
 class TargetJudged(Event, frozen=True, kw_only=True, tag="target_judged"):

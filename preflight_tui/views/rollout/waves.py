@@ -75,6 +75,7 @@ class Waves:
         self.passed_earlier: set[str] = set()  # a retry does not check their tasks
         self._held_back: set[str] = set()  # not up to date, although they may need no wave
         self.current = 0
+        self._split = ""  # why the current round has only a part of its wave
         self.status = RolloutChanged(state="running", wave=1)
         self.judgements: dict[str, TargetJudged] = {}
         self.before: dict[str, HealthChecked] = {}  # each target's health before its change
@@ -108,6 +109,8 @@ class Waves:
                 while len(self.waves) < event.wave:
                     self.waves.append(Wave(event.name))
                 self.waves[self.current] = Wave(event.name, event.state)
+                if event.state != "soaking":
+                    self._split = event.split
                 if event.state == "running":
                     for target in event.targets:
                         self.wave_of.pop(target, None)
@@ -258,8 +261,10 @@ class Waves:
             ]
         if self.status.state == "asking":
             return [[("Waiting for you: ", "warning"), (one_line(self.status.reason), "")]]
-        is_paused = self.status.state == "paused"
-        return [[("Paused: no more machines start.", "warning")]] if is_paused else []
+        if self.status.state == "paused":
+            return [[("Paused: no more machines start.", "warning")]]
+        split = [(f"Wave {self.current + 1} is split: ", "bold"), (one_line(self._split), "")]
+        return [split] if self._split else []
 
     @property
     def target_to_show(self) -> str:

@@ -78,6 +78,7 @@ from preflight.system.listing import first_few
 from preflight.warnings import Warn
 
 _MAX_NAMES = 8
+_MAX_TASKS = 3
 _CHECKS_PER_SOAK = 10
 _MIN_SOAK_INTERVAL_S = 1.0
 _MAX_STAY_S = 10.0
@@ -350,12 +351,26 @@ class Rollout:
             )
             return
         self._barriers.restart_with(member.name for member in called)
-        self._call(wave, called)
-        if left := [member.name for member in waiting if member.state is not State.CALLED]:
-            names = first_few(left, _MAX_NAMES)
-            summary = f"{names} must wait, since each change goes to one target first"
-            self._emit(Diagnostic(level="info", summary=summary))
+        self._call(wave, called, self._why_split(wave, waiting, called))
         await self._finish_round(wave)
+
+    def _why_split(
+        self, wave: PlannedWave, waiting: Sequence[Member], called: Sequence[Member]
+    ) -> str:
+        """Say why a round leaves out members that the operator expects in this wave."""
+        reasons: list[str] = []
+        if left := [member for member in waiting if member not in called]:
+            names = first_few([member.name for member in left], _MAX_NAMES)
+            tasks = [repr(name) for name in self._proof.untried_tasks(left)]
+            change = f"the change {first_few(tasks, _MAX_TASKS)}" if tasks else "each change"
+            reasons.append(f"{names} must wait, since {change} goes to one target first")
+        entries = (each for each in self._plan.waves if each.name == wave.name)
+        planned = {name for each in entries if each.kind != "size" for name in each.targets}
+        unwell = (each.name for each in self._queue() if each.is_unhealthy_or_unknown)
+        if last := [name for name in unwell if name in planned and name not in wave.targets]:
+            names = first_few(last, _MAX_NAMES)
+            reasons.append(f"{names} must wait, since targets that are not healthy go last")
+        return "; ".join(reasons)
 
     async def _finish_round(self, wave: PlannedWave) -> None:
         members = self._members
@@ -378,13 +393,13 @@ class Rollout:
         others = self._settings.awaitable.difference(member.name for member in soaking)
         return self._members.count(*WAITING) > 0 or (may_close_halt and bool(others))
 
-    def _call(self, wave: PlannedWave, called: Sequence[Member]) -> None:
+    def _call(self, wave: PlannedWave, called: Sequence[Member], split: str = "") -> None:
         if self._head_start:
             self._head_start.called.update(called)
         for member in called:
             self._members.move(member, State.CALLED)
             self._turns[member.name].set()
-        self._emit_wave(wave, "running", called)
+        self._emit_wave(wave, "running", called, split)
         self._wake_all()
 
     def _pass_round(self) -> None:
@@ -653,9 +668,13 @@ class Rollout:
             advice = self._judge.ways_on_without(absent)
             self._emit(warning_event(broken_target_absent(absent, advice, waits=False)))
 
-    def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:
+    def _emit_wave(
+        self, wave: PlannedWave, state: WaveState, members: Sequence[Member], split: str = ""
+    ) -> None:
         names = [member.name for member in members]
-        self._emit(WaveChanged(wave=self._wave, name=wave.name, state=state, targets=names))
+        self._emit(
+            WaveChanged(wave=self._wave, name=wave.name, state=state, targets=names, split=split)
+        )
 
     def _emit_judgement(self, member: Member, judgement: Judgement) -> None:
         self._emit(

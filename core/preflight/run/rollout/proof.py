@@ -75,6 +75,16 @@ class Proof:
                 taken |= parts
         return chosen
 
+    def untried_tasks(self, members: Iterable[Member]) -> list[str]:
+        """Return the names of the tasks with which these targets would make an unproved change."""
+        names = {
+            change.name: None
+            for member in members
+            for change in member.first_check.needs
+            if self._unproved(_parts(member, [change]) - self._mispredicted)
+        }
+        return list(names)
+
     def claim(self, member: Member, change: TaskChange) -> bool:
         """Note that a target makes a change, or return False if another one is trying it.
 

@@ -311,6 +311,7 @@ class TextView:
             case WaveChanged():
                 verb = "starts" if event.state == "running" else "soaks"
                 self._write_event(event, f"wave {event.wave} {verb}: {list_names(event.targets)}")
+                self._write_detail(event.split)
             case TargetJudged(judgement="inconclusive") if self._waves.is_in_a_wave(event.target):
                 self._write_event(event, f"{event.reason}, so it proves nothing")
             case TargetJudged(judgement="proving") if event.reason:

@@ -9,7 +9,15 @@ from __future__ import annotations
 import time
 from typing import TextIO
 
-from preflight.events import Diagnostic, Event, PluginWarning, RunFinished, RunStarted, TaskOutput
+from preflight.events import (
+    Diagnostic,
+    Event,
+    PluginWarning,
+    RunFinished,
+    RunStarted,
+    TaskOutput,
+    WaveChanged,
+)
 from preflight_tui.command.shared.formats.activity import QUEUED, Activity, Work
 from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.results import Results
@@ -98,6 +106,9 @@ class TerminalView:
                     after_prompt(lambda: self._print(lines))
                 else:
                     self._print(lines)
+            case WaveChanged() if event.split:
+                text = f"wave {event.wave} is split: {plain(event.split)}"
+                self._print(self._layout(terminal_size()[0]).wrap(text, indent=""))
             case RunFinished():
                 self.live.stop()
                 report = report_lines(

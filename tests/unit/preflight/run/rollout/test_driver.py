@@ -705,6 +705,15 @@ async def test_unhealthy_targets_go_last_whatever_their_group_and_own_values(pro
     assert fleet.rounds == ["1: k1", "1: k2 k5", "2: k0", "3: k3 k4"]
 
 
+async def test_a_wave_that_is_split_says_why(project):
+    fleet = Fleet(project, "rest", {"k5": "was blank"})
+    await fleet.run()
+    first, second, *_ = (e.split for e in fleet.recorder.of(WaveChanged, state="running"))
+    assert second == "k5 must wait, since targets that are not healthy go last"
+    assert first.startswith("k1, k2, k3")
+    assert first.endswith(f"must wait, since the change 'set' goes to one target first; {second}")
+
+
 @pytest.mark.tier("quick")
 @pytest.mark.parametrize("concurrency", [1, 32])
 @pytest.mark.parametrize(("kind", "code", "count"), [("blank later", 1, 1), ("", 0, 5)])

@@ -57,3 +57,16 @@ def test_a_wave_that_began_before_the_plan_keeps_running():
     store.feed_all(scene.lines)
     assert [row.status for row in store.grid.rows] == ["running", "waiting"]
     assert [each.state for each in store.waves.waves] == ["running"]
+
+
+def test_a_split_wave_says_why_until_its_next_round():
+    plan = RolloutPlan(waves=[PlannedWave(name="rest", kind="rest", targets=["a", "b"])])
+    waves = Waves()
+    waves.update(
+        RunStarted(mode="apply", playbook="", path="", version="", targets=[*"ab"], rollout=plan)
+    )
+    waves.update(WaveChanged(wave=1, name="rest", state="running", targets=["a"], split="b waits"))
+    waves.update(WaveChanged(wave=1, name="rest", state="soaking", targets=["a"]))
+    assert [text for text, _ in waves.status_lines()[0]] == ["Wave 1 is split: ", "b waits"]
+    waves.update(WaveChanged(wave=1, name="rest", state="running", targets=["b"]))
+    assert waves.status_lines() == []
