@@ -200,7 +200,7 @@ def memory() -> int:
 def columns() -> int:
     """Return 3 if a kind of key takes over 50 ms, in the median, with three facts as columns."""
     with tempfile.TemporaryDirectory() as name:
-        folder, times = Path(name), dict[str, list[float]]()
+        folder, times, cpu_times = Path(name), dict[str, list[float]](), dict[str, list[float]]()
         _write_fleet(folder, _RUN_TARGETS, 10)
         sightings = json.loads(last_seen_path(folder).read_text())
         for number, sighting in enumerate(sightings.values()):
@@ -212,8 +212,11 @@ def columns() -> int:
         with _home(folder) as terminal:
 
             def press(kind: str, keys: str, text: str) -> None:
+                before = _cpu_s(terminal.process.pid)
                 times.setdefault(kind, []).append(_time_until(terminal, keys, text) * 1000)
                 _drain(terminal, 0.2)
+                cpu_ms = (_cpu_s(terminal.process.pid) - before) * 1000  # also after the paint
+                cpu_times.setdefault(kind, []).append(cpu_ms)
 
             _time_until(terminal, "", "would change")
             _drain(terminal, 2)
@@ -229,7 +232,8 @@ def columns() -> int:
             for at, key in enumerate(query := "celsius>40"):
                 press("type a filter", key, f": {query[: at + 1]})")
     for kind, each in times.items():
-        print(f"{kind}: median {statistics.median(each):.0f} ms, slowest {max(each):.0f} ms")
+        median, cpu = statistics.median(each), statistics.median(cpu_times[kind])
+        print(f"{kind}: median {median:.0f} ms, slowest {max(each):.0f} ms, CPU {cpu:.0f} ms")
     return GOAL_MISSED if any(statistics.median(each) > 50 for each in times.values()) else 0
 
 

@@ -290,8 +290,8 @@ def test_every_global_key_has_an_action():
 def test_a_rebound_run_key_does_not_conflict_with_a_home_key(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     Path("preflight-tui").mkdir()
-    Path("preflight-tui/keys.toml").write_text('run.cancel = "L"\nhome.check = "C"')
-    assert load_user_keys() == ({"run.cancel": "L", "home.check": "C"}, [])
+    Path("preflight-tui/keys.toml").write_text('run.cancel = "L"\nhome.check = "K"')
+    assert load_user_keys() == ({"run.cancel": "L", "home.check": "K"}, [])
 
 
 def test_playbooks_are_found_by_content(tmp_path):
