@@ -16,7 +16,7 @@ from pathlib import Path
 from preflight.engine.queries import resolve_hosts, resolve_hosts_for_sudo
 from preflight.errors import ConfigError
 from preflight.fetch.download import Fetch, Fetched
-from preflight.fetch.follow import follow
+from preflight.fetch.follow import follow, follow_journal
 from preflight.fetch.log_text import LogUpdate
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
@@ -61,6 +61,8 @@ def add_arguments(parser: ArgumentParser) -> None:
     add("--dir", type=Path, default="fetched", metavar="DIR", help="save here (default: fetched)")
     # The console's log viewer follows one path on one target, and saves nothing.
     add("--for-viewer", action="store_true", help=SUPPRESS)
+    # The path is then a service. The value is the account that owns the service, or is empty.
+    add("--for-journal", help=SUPPRESS)
     add_secret_variable_flag(parser)
     add_concurrency_flag(parser, default=16)
     add_output_flags(parser)
@@ -131,7 +133,10 @@ def _follow_for_viewer(project: Path, host: Host, args: Namespace) -> None:
             raise BrokenPipeError  # the console is gone
 
     with announce_new_keys(args), suppress(BrokenPipeError):
-        following = follow(project, host, args.paths[0], send, as_root=args.become)
+        if args.for_journal is None:
+            following = follow(project, host, args.paths[0], send, as_root=args.become)
+        else:
+            following = follow_journal(project, host, args.paths[0], args.for_journal, send)
         run_until_signal(with_sudo_questions(args, following))
 
 

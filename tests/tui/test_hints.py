@@ -51,8 +51,8 @@ async def test_the_hints_in_the_borders_of_dialogs():
 async def test_a_remedy_goes_through_the_menu_and_still_asks():
     async with open_app(FixedHome("fleet-3", Options())) as ui:
         break_down(ui.app.home, ui.app.screen.selected, "dark", "unhealthy")
-        await ui.sees("restart app")
-        await ui.click("restart app")
+        await ui.sees("r restart")
+        await ui.click("r restart")
         clicked = ui.text
         assert "Not now" in clicked
         await ui.press("escape", "m", "r")

@@ -31,7 +31,9 @@ def _project(tmp_path, monkeypatch):
 
 def is_following():
     try:
-        return any("--for-viewer" in child.cmdline() for child in psutil.Process().children())
+        children = psutil.Process().children()
+        running = [child for child in children if child.status() != psutil.STATUS_ZOMBIE]
+        return any("--for-viewer" in child.cmdline() for child in running)
     except psutil.NoSuchProcess:
         return True  # look again
 
@@ -75,7 +77,7 @@ async def test_an_app_stops_on_the_marked_targets_and_the_details_remember_it(mo
     async with open_app(ConsoleApp(), (160, 45)) as ui:
         await ui.sees("player stopped, build 1.4", "m then s start app", "exec   2 ok  stop player")
         await ui.press("a", "enter")  # the details act on their own target, not on the marks
-        await ui.sees("l log · r restart app")
+        await ui.sees("l log · r restart")
         await ui.press("G")
         await ui.sees("Commands")
         await ui.press("r")

@@ -85,3 +85,13 @@ def test_dialog_matches_snapshot(keys, snap_compare):
         await capture(pilot, shot)
 
     assert snap_compare(create_app(shot), terminal_size=shot.size, run_before=before)
+
+
+async def test_the_menu_of_many_machines_fits_a_small_screen(config):
+    hosts = [f"{{name: exhibit-in-the-east-hall-{n}, address: 127.0.0.1}}" for n in range(9)]
+    config.write_text(f"inventory: {{hosts: [{', '.join(hosts)}]}}")
+    async with open_app(app := ConsoleApp()) as ui:
+        app.home.live.tick = lambda: None
+        app.home.live.names = {"exhibit-in-the-east-hall-0"}
+        await ui.press("a", "m")
+        await ui.sees("Act on 9 machines", "Not now", "Take out of service", "Stop refreshing")

@@ -14,7 +14,8 @@ import asyncio
 import codecs
 import shlex
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
+from functools import partial
 from importlib.resources import files
 from pathlib import Path
 from typing import cast
@@ -29,14 +30,14 @@ from preflight.errors import (
     TargetOfflineError,
     TargetUnreachable,
 )
+from preflight.fetch.journal import JournalTail
 from preflight.fetch.listing import list_files
-from preflight.fetch.log_text import LogUpdate, encoding_of
+from preflight.fetch.log_text import MAX_BYTES, LogUpdate, encoding_of
 from preflight.interfaces.target import Become, Script, ScriptTarget, Target
 from preflight.project.inventory.hosts import Host
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.text import format_bytes
 
-MAX_BYTES = 64 * 1024
 _GLANCE_BYTES, _GLANCE_WITHIN_S = 4096, 10
 _HEAD_BYTES = 64
 _REST_S = 2.0
@@ -127,15 +128,37 @@ async def follow(
     project: Path, host: Host, path: str, send: Callable[[LogUpdate], None], *, as_root: bool
 ) -> None:
     """Follow the newest file that ``path`` matches, until cancelled or until ``send`` raises."""
+    await _follow(project, host, partial(_newest, path=path, as_root=as_root), send)
+
+
+async def follow_journal(
+    project: Path, host: Host, unit: str, user: str, send: Callable[[LogUpdate], None]
+) -> None:
+    """Like :func:`follow`, for the journal of a service, which is read as root."""
+
+    async def open_journal(target: Target) -> JournalTail:
+        if target.info.family == "windows":
+            raise TargetError("a Windows service has no journal: read its log file instead")
+        return JournalTail(target, unit, user)
+
+    await _follow(project, host, open_journal, send)
+
+
+async def _follow(
+    project: Path,
+    host: Host,
+    open_log: Callable[[Target], Awaitable[Tail | JournalTail]],
+    send: Callable[[LogUpdate], None],
+) -> None:
     last_seen = LastSeenRecorder(project)
-    tail: Tail | None = None
+    tail: Tail | JournalTail | None = None
     retry_s = _REST_S
     while True:
         is_logged_in = False
         try:
             async with connect(host, last_seen, asyncio.timeout(None)) as target:
                 is_logged_in = True
-                tail = tail or await _newest(target, path, as_root=as_root)
+                tail = tail or await open_log(target)
                 tail.resume(target)
                 while True:
                     await _send_and_rest(tail, host, send)
@@ -171,7 +194,9 @@ async def _newest(target: Target, path: str, *, as_root: bool) -> Tail:
     return Tail(target, max(found, key=lambda file: file.modified).path, become)
 
 
-async def _send_and_rest(tail: Tail, host: Host, send: Callable[[LogUpdate], None]) -> None:
+async def _send_and_rest(
+    tail: Tail | JournalTail, host: Host, send: Callable[[LogUpdate], None]
+) -> None:
     began = time.monotonic()
     update = await tail.read()
     if update.lines:

@@ -9,6 +9,8 @@ from typing import NamedTuple
 
 from preflight.text import format_bytes
 
+MAX_BYTES = 64 * 1024
+"""The most that one reply of a target has of a followed log."""
 _MAX_FILE_BYTES = 8 * 1024 * 1024
 
 

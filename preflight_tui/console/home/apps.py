@@ -1,32 +1,27 @@
 """List, restart, stop and start the targets' apps, and open their logs.
 
 Each job first asks the targets which apps they have. A change is an ordinary ``exec`` of
-``preflight-app``, so it is recorded as a run.
+``preflight-app``, so it is recorded as a run. The lists for a restart and for a log also have the
+targets' :mod:`.services`.
 """
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Literal, TypeAlias
 
-from preflight.errors import EXIT_CANCELLED
-from preflight.events import (
-    Diagnostic,
-    TargetFinished,
-    TargetUnreachableEvent,
-    TaskFinished,
-    decode,
-)
 from preflight.records.apps import App
 from preflight_tui.console.actions.targets import join_names
+from preflight_tui.console.home.background_exec import exec_as_root
 from preflight_tui.console.home.health import doubt_health, run_health_checks
 from preflight_tui.console.home.job_keys import JobsDialog
 from preflight_tui.console.home.launch import cautions, describe_targets, scope_line
-from preflight_tui.console.home.log_viewer import LiveLogViewer
+from preflight_tui.console.home.log_viewer import JournalViewer, LiveLogViewer
+from preflight_tui.console.home.services import confirm_restart, services_on
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.target_tools import TOOLS
+from preflight_tui.console.home.validation import Service
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt, open_unasked
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.status.apps import app_table
@@ -36,7 +31,18 @@ Verb: TypeAlias = Literal["restart", "stop", "start"]
 
 _ASKING = "apps"
 _DOING = {"restart": "restarting", "stop": "stopping", "start": "starting"}
-_OTHER_FILE = "other"
+_Option: TypeAlias = tuple[str, str, Callable[[], object]]
+"""A name and a note to display, and what picking them does."""
+
+
+def _pick(home: Session, title: str, options: Sequence[_Option]) -> None:
+    def picked(indexes: list[str] | None) -> None:
+        for index in indexes or ():
+            _, _, act = options[int(index)]
+            act()
+
+    choices = [Choice(str(index), name, note) for index, (name, note, _) in enumerate(options)]
+    home.app.push_screen(Picker(title, choices), picked)
 
 
 def _after_asking(home: Session, names: Sequence[str], then: Callable[[], object]) -> None:
@@ -76,25 +82,34 @@ def list_apps(home: Session, names: Sequence[str]) -> None:
 
 
 def control_app(verb: Verb, home: Session, names: Sequence[str]) -> None:
-    """Ask which app is meant, unless there is only one, and act on it after a confirmation."""
-    owners: dict[str, list[str]] = {}
-
-    def picked(apps: list[str] | None) -> None:
-        for app in apps or ():
-            _confirm(home, verb, app, owners[app], names)
+    """Ask which app or service is meant, unless there is only one, and then confirm."""
 
     def choose() -> None:
+        owners: dict[str, list[str]] = {}
         for name, app in _apps_on(home, names):
             owners.setdefault(app.name, []).append(name)
-        if not owners:
+        options: list[_Option] = [
+            (app, f"on {join_names(on)}", partial(_confirm, home, verb, app, on, names))
+            for app, on in owners.items()
+        ]
+        services = services_on(home, names) if verb == "restart" else {}
+        for service, on in services.items():
+            confirm = partial(confirm_restart, home, service, on, names)
+            options.append((service.label, f"on {join_names(on)}", confirm))
+        if not options:
             _show_table(home, names)
-        elif len(owners) == 1:
-            picked(list(owners))
+        elif len(options) == 1:
+            _, _, confirm = options[0]
+            confirm()
         else:
-            choices = [Choice(app, app, f"on {join_names(on)}") for app, on in owners.items()]
-            home.app.push_screen(Picker(f"{verb.capitalize()} which app?", choices), picked)
+            kind = "app or service" if services else "app"
+            _pick(home, f"{verb.capitalize()} which {kind}?", options)
 
-    _after_asking(home, names, choose)
+    if verb == "restart":
+        home.validate_playbooks()  # while the targets are asked
+        _after_asking(home, names, partial(home.when_validated, choose))
+    else:
+        _after_asking(home, names, choose)
 
 
 def _confirm(home: Session, verb: Verb, app: str, names: list[str], asked: Sequence[str]) -> None:
@@ -132,62 +147,42 @@ async def _run_launcher(home: Session, verb: str, app: str, names: list[str], fa
     for name in names:
         by_program.setdefault(home.apps[name].program, []).append(name)
     has_worked = True
+    title = failure if len(names) == 1 else f"{failure} everywhere"
     for program, group in by_program.items():
-        flags = ["--become", "--output=json", *home.target_args(group, by_name=True)]
-        result = await home.jobs.run_command(
-            ["exec", *flags, "--", program, verb, app], asks_for_sudo=True
-        )
-        if result.code == EXIT_CANCELLED:  # as at a password prompt; this ends the job
-            raise asyncio.CancelledError
-        if result.code:
-            result = result._replace(output=_errors_in(result.output))
-            home.jobs.show_failure(failure if len(names) == 1 else f"{failure} everywhere", result)
-            has_worked = False
+        has_worked &= await exec_as_root(home, group, ["--", program, verb, app], title)
     return has_worked
 
 
-def _errors_in(output: str) -> str:
-    """Return one error for each target of a run's events, and the lines that are no events."""
-    errors: dict[str, str] = {}
-    others: list[str] = []
-    for line in output.split("\n"):
-        event = decode(line.encode())
-        if isinstance(event, TaskFinished) and event.error:
-            errors.setdefault(event.target, event.error)
-        elif isinstance(event, TargetUnreachableEvent):
-            errors.setdefault(event.target, event.reason)
-        elif isinstance(event, TargetFinished) and event.status != "ok":
-            errors.setdefault(event.target, event.message or event.status)
-        elif isinstance(event, Diagnostic):
-            others.append(event.summary)
-        elif event is None:
-            others.append(line)
-    return "\n".join([*(f"{name}: {error}" for name, error in errors.items()), *others])
-
-
 def read_log(home: Session, names: Sequence[str]) -> None:
-    """Offer the logs of the apps that are known, or else ask for a path. Neither connects."""
-    if _apps_on(home, names):
-        _pick_log(home, names)
-    else:
-        _ask_path(home, names)
+    """Offer the logs of the known apps and services, or else ask for a path. Neither connects."""
+    home.when_validated(partial(_pick_log, home, names))
 
 
 def _pick_log(home: Session, names: Sequence[str]) -> None:
     apps = sorted(_apps_on(home, names), key=lambda each: each[1].state == "healthy")
-
-    def picked(values: list[str] | None) -> None:
-        if values == [_OTHER_FILE]:
-            _ask_path(home, names)
-        elif values:
-            _open_log(home, *apps[int(values[0])])
-
-    choices = [
-        Choice(str(index), f"{app.name} on {name}", app.log)
-        for index, (name, app) in enumerate(apps)
+    options: list[_Option] = [
+        (f"{app.name} on {name}", app.log, partial(_open_log, home, name, app))
+        for name, app in apps
     ]
-    choices.append(Choice(_OTHER_FILE, "Another file", "by its path"))
-    home.app.push_screen(Picker("Read a log", choices), picked)
+    for service, owners in services_on(home, names).items():
+        for name in owners:
+            follow = partial(_open_journal, home, name, service)
+            options.append((f"{service.label} on {name}", "its journal", follow))
+    if not options:
+        _ask_path(home, names)
+        return
+    if not apps and _silent(home, names):
+        options.append(("An app's log", "lists the apps", partial(_find_app_log, home, names)))
+    options.append(("Another file", "by its path", partial(_ask_path, home, names)))
+    _pick(home, "Read a log", options)
+
+
+def _open_journal(home: Session, name: str, service: Service) -> None:
+    home.app.push_screen(JournalViewer(home, name, service))
+
+
+def _find_app_log(home: Session, names: Sequence[str]) -> None:
+    _after_asking(home, names, partial(_open_app_log, home, names))
 
 
 def _open_log(home: Session, name: str, app: App) -> None:
@@ -200,7 +195,8 @@ def _open_app_log(home: Session, names: Sequence[str]) -> None:
     if silent := _silent(home, names):
         home.app.notify(f"Could not ask {join_names(silent)} for apps.", severity="warning")
     elif not apps:
-        home.app.notify(f"There is no app on {describe_targets(names)}: type the log's path.")
+        advice = "" if services_on(home, names) else ": type the log's path"
+        home.app.notify(f"There is no app on {describe_targets(names)}{advice}.")
     if len(apps) == 1:
         _open_log(home, *apps[0])
     else:
@@ -221,7 +217,7 @@ def _ask_path(home: Session, names: Sequence[str]) -> None:
         if path := text.strip().strip("\"'"):  # Explorer copies a path with quotes
             open_on(path, names)
         else:
-            _after_asking(home, names, partial(_open_app_log, home, names))
+            _find_app_log(home, names)
 
     hint = "enter for the app's log, or type a file, folder or pattern"
     home.app.push_screen(_PathPrompt(f"log on {describe_targets(names)}", hint), submitted)

@@ -8,6 +8,7 @@ from preflight.status.answers import Condition, condition_of
 from preflight.status.targets import TargetStatus
 from preflight_tui.console.home.job_keys import JobsDialog
 from preflight_tui.console.home.menu import jobs_for, open_menu
+from preflight_tui.console.home.services import services_on
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.target_tools import TOOLS
 from preflight_tui.console.keys.table import key_name
@@ -17,7 +18,7 @@ from preflight_tui.views.text.parts import Parts, clickable, label
 
 _LABELS = {
     "home.log": "log",
-    "home.restart_app": "restart app",
+    "home.restart_app": "restart",
     "home.start_app": "start app",
     "home.health": "health",
     "home.actions": "menu",
@@ -28,9 +29,12 @@ def with_remedies(
     lines: list[Parts], home: Session, status: TargetStatus, opener: str = ""
 ) -> list[Parts]:
     """Name the keys to try below an unhealthy target's errors, each after the key ``opener``."""
-    has_no_app = status.has_current_apps and status.apps is not None and not status.apps.apps
-    if has_no_app or condition_of(status) not in (Condition.UNHEALTHY, Condition.APP_DOWN):
+    if condition_of(status) not in (Condition.UNHEALTHY, Condition.APP_DOWN):
         return lines
+    if status.has_current_apps and status.apps is not None and not status.apps.apps:
+        home.validate_playbooks()  # it redraws once the services are known
+        if not services_on(home, [status.host.name]):
+            return lines
     is_stopped = any(health.is_app_stopped for health in status.verdicts)
     is_stopped |= (app := status.app_that_is_down) is not None and app.state == "stopped"
     keys: Parts = []

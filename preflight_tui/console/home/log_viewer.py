@@ -1,4 +1,4 @@
-"""The viewer for a log that is followed on a target, or for a file that was fetched."""
+"""The viewer for a log or journal that is followed on a target, or for a fetched file."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from preflight.fetch.log_text import LogUpdate, read_fetched
 from preflight.secrets.readable import project_secrets
 from preflight_tui.console.external import copy
 from preflight_tui.console.home.session import Session
+from preflight_tui.console.home.validation import Service
 from preflight_tui.console.keys.table import Key, bindings, by_id
 from preflight_tui.console.panes.bars import Bar, KeyBar
 from preflight_tui.console.panes.base import fit
@@ -54,6 +55,8 @@ class LogViewer(Dialog[None]):
 
     BINDINGS: ClassVar[list[BindingType]] = bindings("viewer")
     AUTO_FOCUS = "OutputPane"
+    EMPTY: ClassVar[str] = "The file has no lines yet."
+    DROPPED: ClassVar[str] = "earlier lines were dropped: fetch the file to read it all"
     DEFAULT_CSS = """
     LogViewer { background: $background; }
     LogViewer OutputPane { height: 1fr; padding: 0 0 0 1; }
@@ -108,11 +111,11 @@ class LogViewer(Dialog[None]):
     def _add(self, update: LogUpdate, state: Part) -> None:
         if self._text.size > _MAX_BYTES:
             self._text = TextLog()
-            self._text.add_note("earlier lines were dropped: fetch the file to read it all")
+            self._text.add_note(self.DROPPED)
         if update.note:
             self._text.add_note(update.note)
         self._text.add(update.lines)
-        self._pane.empty = "The file has no lines yet."
+        self._pane.empty = self.EMPTY
         name = PureWindowsPath(update.path).name  # takes either kind of slash
         title = self._path if self._path.endswith(name) else f"{name}, the newest of {self._path}"
         self._pane.open(self._text, plain(title))
@@ -189,13 +192,15 @@ class LiveLogViewer(LogViewer):
         super().__init__(home, target, path)
         self._as_root = as_root
 
-    async def read(self) -> None:
-        def add(update: LogUpdate) -> None:
-            lost = ("connection lost, reconnecting…", "warning")
-            self._add(self._masked(update), ("live", "ok") if update.is_connected else lost)
+    def _add_live(self, update: LogUpdate) -> None:
+        lost = ("connection lost, reconnecting…", "warning")
+        self._add(self._masked(update), ("live", "ok") if update.is_connected else lost)
 
+    async def read(self) -> None:
         home = self._home
-        error = await home.follow_log(self._target, self._path, add, as_root=self._as_root)
+        error = await home.follow_log(
+            self._target, self._path, self._add_live, as_root=self._as_root
+        )
         self._fail(error)
         if "Permission denied" in error and not self._as_root:
             question = f"The login account may not read {plain(self._path)}."
@@ -205,3 +210,17 @@ class LiveLogViewer(LogViewer):
     def _read_as_root(self) -> None:
         self._as_root = True
         self.action_reload()
+
+
+class JournalViewer(LiveLogViewer):
+    """Follows the journal of a service for as long as it is open."""
+
+    EMPTY = "The journal has no lines of this service yet."
+    DROPPED = "earlier lines were dropped: journalctl shows them all"
+
+    def __init__(self, home: Session, target: str, service: Service) -> None:
+        super().__init__(home, target, service.unit)
+        self._service = service
+
+    async def read(self) -> None:
+        self._fail(await self._home.follow_journal(self._target, self._service, self._add_live))

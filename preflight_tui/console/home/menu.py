@@ -8,9 +8,12 @@ from functools import partial
 from preflight_tui.console.home import apps, fetch_files, out_of_service, target_tools
 from preflight_tui.console.home.health import check_health
 from preflight_tui.console.home.job_keys import Job
-from preflight_tui.console.home.launch import Verb, run_on_targets, scope_line
+from preflight_tui.console.home.launch import Verb, describe_targets, run_on_targets, scope_line
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.views.text.cells import cell_width
+
+_LINE_WIDTH = 60
 
 
 def _playbook(verb: Verb) -> Job:
@@ -22,9 +25,9 @@ _JOBS: Sequence[tuple[str, str, Job]] = (
     ("home.review_target", "Review: check, then pick the changes", _playbook("review")),
     ("home.apply_target", "Apply: change everything that differs", _playbook("apply")),
     ("home.health", "Health: run the health checks", check_health),
-    ("home.log", "Read a log", apps.read_log),
+    ("home.log", "Read a log, or a service's journal", apps.read_log),
     ("home.apps", "List the apps", apps.list_apps),
-    ("home.restart_app", "Restart an app", partial(apps.control_app, "restart")),
+    ("home.restart_app", "Restart an app or a service", partial(apps.control_app, "restart")),
     ("home.stop_app", "Stop an app", partial(apps.control_app, "stop")),
     ("home.start_app", "Start an app", partial(apps.control_app, "start")),
     ("home.reboot", "Reboot", target_tools.ask_reboot),
@@ -34,6 +37,18 @@ _JOBS: Sequence[tuple[str, str, Job]] = (
     ("home.shell", "Open a shell", target_tools.open_shell),
     ("home.edit", "Edit the inventory", target_tools.edit_inventory),
 )
+
+
+class Menu(ChoiceDialog):
+    """Its answers fill a screen of 24 lines, so the question has one line, and they can scroll."""
+
+    DEFAULT_CSS = "Menu #answers { max-height: 80vh; }"
+
+    def __init__(self, home: Session, names: Sequence[str], *answers: Answer) -> None:
+        scope = scope_line(home, "Act", names)
+        if sum(cell_width(part[0]) for part in scope) > _LINE_WIDTH:
+            scope = scope_line(home, "Act", [describe_targets(names)])
+        super().__init__("Menu", [scope], *answers)
 
 
 def jobs_for(home: Session, names: Sequence[str]) -> list[tuple[str, str, Job]]:
@@ -47,6 +62,7 @@ def jobs_for(home: Session, names: Sequence[str]) -> list[tuple[str, str, Job]]:
 
 def open_menu(home: Session, names: Sequence[str], *more: Answer) -> None:
     """Offer the jobs for ``names``, followed by the screen's own."""
+    home.validate_playbooks()  # most jobs need the reports, so start on them while the menu is read
     jobs = jobs_for(home, names)
     answers = [Answer(key, label, partial(job, home, names)) for key, label, job in jobs]
-    ChoiceDialog("Menu", [scope_line(home, "Act", names)], *answers, *more).open(home.app)
+    Menu(home, names, *answers, *more).open(home.app)

@@ -10,11 +10,10 @@ from preflight.request import stored_request
 from preflight_tui.console.actions import script
 from preflight_tui.console.actions.targets import join_names, marked_or_selected
 from preflight_tui.console.home.job_keys import Job
-from preflight_tui.console.home.launch import scope_line
-from preflight_tui.console.home.menu import jobs_for
+from preflight_tui.console.home.menu import Menu, jobs_for
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.interface import Console
-from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.console.screens.dialogs import Answer
 
 _IN_PLACE = ("home.log", "home.shell")  # the other jobs show their progress on the home screen
 
@@ -42,7 +41,7 @@ async def open_run_menu(app: Console, load_home: Callable[[], Session]) -> None:
 
     jobs = jobs_for(home, names)
     answers = [Answer(key, label, partial(start, key, job)) for key, label, job in jobs]
-    ChoiceDialog("Menu", [scope_line(home, "Act", names)], *answers).open(app)
+    Menu(home, names, *answers).open(app)
 
 
 def _problem(home: Session, names: Sequence[str]) -> str:

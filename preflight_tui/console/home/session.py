@@ -47,7 +47,7 @@ from preflight_tui.console.home.git_status import GitStatus
 from preflight_tui.console.home.model import Choices, Overview, load_overview
 from preflight_tui.console.home.row_order import RowOrder
 from preflight_tui.console.home.schedule import Schedule
-from preflight_tui.console.home.validation import Report, validate
+from preflight_tui.console.home.validation import Report, Service, validate
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.dialogs import open_unasked
 from preflight_tui.console.screens.frame import BaseScreen
@@ -235,6 +235,18 @@ class Session:
         self, name: str, path: str, on_update: Callable[[LogUpdate], None], *, as_root: bool
     ) -> str:
         """Pass on a log's new lines until cancelled, or else return the error that ended it."""
+        return await self._follow(name, [*(["--become"] if as_root else []), "--", path], on_update)
+
+    async def follow_journal(
+        self, name: str, service: Service, on_update: Callable[[LogUpdate], None]
+    ) -> str:
+        """Like :meth:`follow_log`, for the journal of a service."""
+        arguments = ["--become", f"--for-journal={service.user}", "--", service.unit]
+        return await self._follow(name, arguments, on_update)
+
+    async def _follow(
+        self, name: str, arguments: Sequence[str], on_update: Callable[[LogUpdate], None]
+    ) -> str:
         task = asyncio.current_task()
 
         def received(message: str) -> None:
@@ -242,8 +254,7 @@ class Session:
                 file, lines, note, is_connected = json.loads(message)
                 on_update(LogUpdate(file, lines, note, is_connected))
 
-        flags = ["--for-viewer", *self.target_args([name]), *(["--become"] if as_root else [])]
-        command = ["fetch", *flags, "--", path]
+        command = ["fetch", "--for-viewer", *self.target_args([name]), *arguments]
         result = await self.jobs.run_command(command, received, asks_for_sudo=True)
         return result.output.strip() or "cancelled"
 

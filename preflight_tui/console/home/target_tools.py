@@ -23,7 +23,7 @@ from preflight_tui.console.screens.command_prompt import (
     confirm_script,
     script_lines,
 )
-from preflight_tui.console.screens.dialogs import Answer
+from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain, plain_output
@@ -58,7 +58,7 @@ def ask_reboot(home: Session, names: Sequence[str]) -> None:
     if not remote:
         home.app.notify("The console cannot reboot the computer that it runs on.")
         return
-    lines = [scope_line(home, "Reboot", remote), *cautions(home, remote)]
+    lines = [scope_line(home, "Reboot the system", remote), *cautions(home, remote)]
     if len(remote) > 1:
         lines.append([("Without waves. The run waits until they are back.", "")])
     else:

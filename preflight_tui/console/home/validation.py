@@ -35,6 +35,17 @@ class Finding(msgspec.Struct, frozen=True):
     line: int = 0
 
 
+class Service(msgspec.Struct, frozen=True):
+    """A watched service. ``user`` is the account whose own systemd runs it, if any."""
+
+    unit: str
+    user: str = ""
+
+    @property
+    def label(self) -> str:
+        return f"{self.unit} of {self.user}" if self.user else self.unit
+
+
 class Report(msgspec.Struct, kw_only=True):
     """A playbook's contents and validation result. ``targets`` is set if it has that key."""
 
@@ -42,6 +53,8 @@ class Report(msgspec.Struct, kw_only=True):
     targets: list[str] | None = None
     rollout: RolloutOptions = RolloutOptions()
     has_health: bool = False
+    services: dict[str, list[Service]] = {}
+    """The watched services, by target."""
     tasks: list[str] = []
     steps: dict[int, list[str]] = {}
     """The steps of the tasks that use an action, by index in ``tasks``."""
@@ -73,6 +86,7 @@ def _report(playbook: Path, variables: list[str], executable_location: Path) -> 
     # Only the child process needs these slow imports.
     from preflight.engine.preparation import try_prepare
     from preflight.engine.validation import all_errors, all_warnings
+    from preflight.plan.watched_services import watched_services
     from preflight.plugins.discovery import PluginSearch
     from preflight.request import Request
 
@@ -94,11 +108,16 @@ def _report(playbook: Path, variables: list[str], executable_location: Path) -> 
             errors = exc.problems
         tasks, steps = _own_tasks(prepared.playbook.main_tasks)
         has_targets = prepared.plans and any(file.targets for file in prepared.playbook.files)
+        services = {
+            plan.host.name: [Service(each.unit, each.user or "") for each in watched_services(plan)]
+            for plan in prepared.plans
+        }
         return Report(
             name=prepared.playbook.name,
             targets=[plan.host.name for plan in prepared.plans] if has_targets else None,
             rollout=prepared.playbook.rollout,
             has_health=prepared.has_health,
+            services=services,
             tasks=tasks,
             steps=steps,
             tags=sorted({tag for task in prepared.playbook.tasks for tag in task.tags}),

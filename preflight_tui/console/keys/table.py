@@ -326,7 +326,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.health", "h", "", "check the health", "menu"),
     Key("home.log", "l", "log", "read a log", "menu targets"),
     Key("home.apps", "a", "", "list the apps", "menu"),
-    Key("home.restart_app", "r", "", "restart an app", "menu"),
+    Key("home.restart_app", "r", "", "restart an app or a service", "menu"),
     Key("home.stop_app", "x", "", "stop an app", "menu"),
     Key("home.start_app", "s", "", "start an app", "menu"),
     Key("home.reboot", "b", "", "reboot, and wait for the machines (asks)", "menu"),
