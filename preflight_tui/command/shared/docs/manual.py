@@ -177,15 +177,15 @@ def entries_named(name: str) -> list[Section]:
     name = name.strip("` ").lower()
     if _RELEASE.fullmatch(name):
         return _upgrade_steps(name)
-    sections = _sections_named(name)
-    if sections:
-        return sections
+    rows = rows_named(name)
+    error_codes = [section for section in rows if section.page == "errors"]
+    if sections := _sections_named(name):
+        is_warning = sections[0].page == "warnings"  # an error code may have the same name
+        return sections + error_codes if is_warning else sections
 
     # A plain word such as "keyboard" is the name of a param, but also a subject with sections
     # of its own. The search finds those sections.
-    rows = rows_named(name)
-    is_error_code = any(section.page == "errors" for section in rows)
-    if name.isalpha() and _is_in_a_heading(name) and not is_error_code:
+    if name.isalpha() and _is_in_a_heading(name) and not error_codes:
         return []
     return rows
 
