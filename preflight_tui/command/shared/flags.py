@@ -557,7 +557,8 @@ def checked_by(parse: Callable[[str], object]) -> Callable[[str], str]:
 
 def _assignment(text: str) -> str:
     """Read ``-e NAME`` as ``-e NAME=``. In a request, a bare name stands for a withheld value."""
-    return f"{text}=" if re.fullmatch(r"[\w.-]+", text) else text
+    is_file = text.endswith((".yml", ".yaml", ".json"))  # which the engine refuses
+    return f"{text}=" if re.fullmatch(r"[\w.-]+", text) and not is_file else text
 
 
 def _int_at_least(minimum: int) -> Callable[[str], int]:

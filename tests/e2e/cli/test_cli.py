@@ -350,6 +350,7 @@ def test_inventory_list(project: Path) -> None:
         (["apply", "loop.yml"], "loop.yml: cannot be read"),
         (["apply", "p.yml", "-t", "zz"], "unknown target or group 'zz'"),
         (["apply", "p.yml", "-e", "folder=x", "--run-id", "../x"], "--run-id"),
+        (["apply", "p.yml", "-e", "vars.yml"], "-e 'vars.yml' is not KEY=VALUE"),
         (["apply", "p.yml", "-e", "=x"], "-e '=x' is not KEY=VALUE"),
         (["apply", "p.yml", "--plugin-dir", "/no/such"], "--plugin-dir /no/such"),
         (["replay", "zz"], "run 'zz' was not found"),
