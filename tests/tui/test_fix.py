@@ -145,6 +145,50 @@ tasks:
     assert (Path("alpha.txt").read_text(), Path("beta.txt").read_text()) == ("right", "wrong")
 
 
+def edit_another_file(monkeypatch, path, text):
+    """Let the editor, which is opened at the task, save only ``path``."""
+
+    def save(*_arguments):
+        Path(path).parent.mkdir(exist_ok=True)
+        Path(path).write_text(text)
+
+    monkeypatch.setattr(task_source, "run_program", save)
+
+
+@pytest.mark.tier("full", "host_vars/alpha.yml", "common.yml")
+@pytest.mark.parametrize("path", ["group_vars/all.yml", "host_vars/alpha.yml", "common.yml"])
+@pytest.mark.usefixtures("editor")
+async def test_an_edit_of_a_variables_file_counts_as_a_fix(monkeypatch, path):
+    is_import = path == "common.yml"
+    inventory = "{vars_dir: ., hosts: [{name: alpha, transport: local}]}"
+    Path("preflight.yml").write_text(f"inventory: {inventory}")
+    Path("group_vars").mkdir()
+    Path("group_vars/all.yml").write_text("other: 1\n" if is_import else "code: 3\n")
+    Path("common.yml").write_text("vars: {code: 3}\n" if is_import else "tasks: []\n")
+    task = "{name: Player, shell: {script: 'exit {{ vars.code }}'}}"
+    Path("site.yml").write_text(f"import: [common.yml]\ntasks: [{task}]")
+    edit_another_file(monkeypatch, path, "vars: {code: 0}\n" if is_import else "code: 0\n")
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await start(ui, "apply")
+        await ui.sees("E edit")
+        await ui.press("E")
+        await ui.sees("Continue with this edit?", path, "code: 0")
+        await ui.press("enter")
+        await succeeds(ui)
+
+
+@pytest.mark.usefixtures("editor")
+async def test_the_diff_of_a_variables_file_shows_no_password(monkeypatch):
+    config = Path("preflight.yml").read_text() + "\nvars: {cms_password: hunter2-long}\n"
+    edit_another_file(monkeypatch, "preflight.yml", config)
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await start(ui, "apply")
+        await ui.sees("E edit")
+        await ui.press("E")
+        await ui.sees("Continue with this edit?", "preflight.yml  changed", "lines not shown")
+        assert "hunter2" not in ui.text
+
+
 @pytest.mark.tier("full")
 async def test_a_refused_retry_leaves_the_machine_failed_and_leads_to_the_whole_playbook(editor):
     async with open_app(ConsoleApp(), (80, 24)) as ui:

@@ -1,19 +1,24 @@
 """Edit the task under the cursor, show what has changed, and continue the run.
 
-The edit is the user's own file, which the console only reads. Declining to continue therefore
+An edit of a variables file, made in the same visit to the editor, counts too.
+
+The edit is in the user's own files, which the console only reads. Declining to continue therefore
 loses nothing: the key for a retry does the same later.
 """
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
 from preflight.errors import ConfigError
 from preflight.events import Change, TaskSource
+from preflight.events.masking.credentials import has_credential
 from preflight.parsing.source import read_source, read_text
-from preflight.request import load_request
+from preflight.project.root import CONFIG_NAME
+from preflight.request import Request, load_request
 from preflight_tui.console.actions import retry
 from preflight_tui.console.actions.task_source import open_editor, source_warning
 from preflight_tui.console.engine_process import ChildExit
@@ -65,6 +70,7 @@ class _Fix:
         self._source = source
         self._before: dict[str, str] = {}
         """The text of each file before it was first opened."""
+        self._variables = {file: _text(file) for file in _variable_files(app)}
         self._was_edited_earlier = bool(source_warning(app, source))
 
     def edit(self, place: TaskSource | None = None) -> None:
@@ -140,11 +146,22 @@ class _Fix:
         return Answer("task.edit", "Edit again", later)
 
     def _changes(self) -> list[Change]:
-        return [
+        changes = [
             Change(path=display_path(file), before=before, after=after)
             for file, before in self._before.items()
             if (after := _text(file)) != before
         ]
+        opened = set(map(os.path.realpath, self._before))
+        for file in sorted({*self._variables, *_variable_files(self._app)} - opened):
+            before, after = self._variables.get(file, ""), _text(file)
+            if before == after:
+                continue
+            change = Change(path=display_path(file), before=before, after=after)
+            if has_credential(before) or has_credential(after):
+                reason = "the file may contain a password"
+                change = Change(path=change.path, before="", after="", why_no_lines=reason)
+            changes.append(change)
+        return changes
 
     def _fitted(self, lines: list[Parts]) -> list[Parts]:
         """Shorten a text so that the answers stay on the screen."""
@@ -153,6 +170,24 @@ class _Fix:
             return lines
         rest = pluralize(len(lines) - room + 1, "more line")
         return [*lines[: room - 1], [(f"and {rest}", "muted")]]
+
+
+def _variable_files(app: Console) -> set[str]:
+    """Return the real paths of the files that can set the open run's variables."""
+    from preflight.engine.preparation import try_prepare  # slow import
+
+    try:
+        request = load_request(app.options.run_folder)
+    except ConfigError:
+        return set()
+    playbook = Path(request.folder or "", request.playbook)
+    prepared, _ = try_prepare(Request(playbook=playbook, targets=request.targets))
+    if prepared is None:
+        return set()
+    paths = [prepared.project.folder / CONFIG_NAME, *prepared.project.paths]
+    paths += [file.path for file in prepared.playbook.files]
+    paths += [Path(source.file) for source in prepared.playbook.role_sources]
+    return {os.path.realpath(path) for path in paths if os.path.isfile(path)}
 
 
 def _text(file: str) -> str:
