@@ -39,7 +39,10 @@ _ADDRESS = re.compile(
 
 
 class NewMachine(msgspec.Struct, frozen=True, kw_only=True):
-    """The answers as typed. ``password`` is the password itself, or ``secret:NAME``."""
+    """The answers as typed. ``password`` is the password itself, or ``secret:NAME``.
+
+    ``password_for`` is ``sudo`` once a key has taken over the login.
+    """
 
     address: str = ""
     name: str = ""
@@ -48,6 +51,7 @@ class NewMachine(msgspec.Struct, frozen=True, kw_only=True):
     password: str = ""
     private_key: str = ""
     groups: str = ""
+    password_for: str = "login"
 
     @property
     def has_plain_password(self) -> bool:
@@ -64,15 +68,18 @@ class NewMachine(msgspec.Struct, frozen=True, kw_only=True):
         if connection is None:
             raise ConfigError(f"the connection must be one of {', '.join(_CONNECTIONS)}")
         address = match["ipv6"] or match["name"]
+        reference = "" if self.has_plain_password else self.password
+        is_for_sudo = self.password_for == "sudo"
         fields: dict[str, object] = {
             "name": self.name.strip() or (address if _is_ip(address) else address.split(".")[0]),
             "address": address,
             "port": int(match["port"] or 0),
             **connection,
             "username": self.username.strip() or match["user"],
-            "password": "" if self.has_plain_password else self.password,
+            "password": "" if is_for_sudo else reference,
             "private_key": self.private_key.strip(),
             "groups": self.group_names(),
+            "vars": {PASSWORD_VARIABLE: reference} if is_for_sudo and reference else {},
         }
         return {key: value for key, value in fields.items() if value}
 

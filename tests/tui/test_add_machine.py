@@ -29,6 +29,7 @@ def known_hosts(tmp_path, monkeypatch) -> Path:
         (tmp_path / name).mkdir()
     (tmp_path / "project/preflight.yml").write_text(CONFIG)
     monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
     monkeypatch.chdir(tmp_path / "project")
     return tmp_path / "home/.ssh/known_hosts"
 
@@ -121,6 +122,39 @@ async def test_a_password_is_never_stored_as_plain_text(
     assert resolve_hosts(find_project(Path.cwd()), ["lobby"])[0].password == stored
     files = [path for path in tmp_path.rglob("*") if path.is_file()]
     assert not [path for path in files if PASSWORD.encode() in path.read_bytes()]
+
+
+@pytest.mark.tier("full", "plain")
+@pytest.mark.parametrize(("user", "outcome"), [("asks", "kept for sudo"), ("plain", "not kept")])
+async def test_a_new_key_replaces_the_login_password(servers, known_hosts, user, outcome):
+    server = servers.isolated("AuthorizedKeysFile .ssh/authorized_keys")
+    async with submitted(server, username=user, password=PASSWORD) as ui:
+        await ui.sees("New host key")
+        await ui.press("y")
+        await ui.sees("You have no SSH key", "Create an SSH key")
+        assert not known_hosts.with_name("id_ed25519").exists()
+        await ui.press("i")
+        await ui.sees("Added lobby", outcome)
+        become = ["--become"] if user == "asks" else []
+        result = await ui.app.jobs.run_command(["exec", "-t", "lobby", *become, "--", "true"])
+        assert result.code == 0, result.output
+    project = find_project(Path.cwd())
+    assert project.hosts[1].password == ""
+    assert list(project.secrets.entries or ()) == (["lobby-password"] if become else [])
+
+
+async def test_the_password_stays_if_the_server_refuses_the_key(servers, known_hosts):
+    server = servers.isolated("PubkeyAuthentication no")
+    async with submitted(server, username="asks", password=PASSWORD) as ui:
+        await ui.sees("New host key")
+        await ui.press("y")
+        await ui.sees("Create an SSH key")
+        await ui.press("i")
+        await ui.sees("lobby still needs its password", "PubkeyAuthentication")
+        assert Path("preflight.yml").read_text() == CONFIG
+        await ui.press("enter")
+        await ui.sees("Added lobby")
+    assert resolve_hosts(find_project(Path.cwd()), ["lobby"])[0].password == PASSWORD
 
 
 @pytest.mark.tier("full")

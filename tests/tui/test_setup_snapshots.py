@@ -5,8 +5,15 @@ from pathlib import PurePosixPath
 import pytest
 
 from preflight.doctor.report import Report
+from preflight.new_machine import NewMachine
 from preflight.project.inventory.hosts import Host
-from preflight_tui.console.home.add_machine import WideChoiceDialog, host_key_lines, report_lines
+from preflight_tui.console.home.add_machine import (
+    WideChoiceDialog,
+    confirmation,
+    host_key_lines,
+    key_offer,
+    report_lines,
+)
 from preflight_tui.console.screens.dialogs import Answer
 from screenshots.shots import Shot, capture, create_app
 from tests.tui.test_snapshots import pytestmark as pytestmark
@@ -33,7 +40,18 @@ def diagnosis(_home):
     return WideChoiceDialog("shop-03 failed the test", lines, answer, decline=BACK)
 
 
-@pytest.mark.parametrize("dialog", [host_key, diagnosis])
+def ssh_key(home):
+    host, machine = Host(name="shop-03"), NewMachine(address="shop-03", password="typed")
+    report = Report(host)
+    for step in ("settings", "name", "port", "host key", "login"):
+        report.add(step, "ok")
+    offer = key_offer(None, is_windows=False)
+    lines, answers = confirmation(home.overview.project, machine, host, offer, has_passed=True)
+    lines = [*report_lines(report.results), *lines]
+    return WideChoiceDialog("shop-03 is ready", lines, *answers, decline=BACK, recommended=True)
+
+
+@pytest.mark.parametrize("dialog", [host_key, diagnosis, ssh_key])
 def test_dialog_matches_snapshot(dialog, snap_compare):
     shot = Shot("museum")
 

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import secrets
+from collections.abc import AsyncGenerator
+from contextlib import asynccontextmanager
 from pathlib import Path
 
 from preflight.control import RunControl
@@ -12,6 +14,7 @@ from preflight.errors import ModuleError, PreflightError
 from preflight.events.bus import Bus
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
+from preflight.interfaces.target import Become, Target
 from preflight.module_support.trial import Machine, Task, Trial
 from preflight.modules import BUILTINS
 from preflight.system.cancellation import run_shielded
@@ -42,6 +45,24 @@ async def try_modules(machine: Operations, report: Report, limit_s: float) -> No
             if run.needs_cleanup:
                 await report.clean_up(f"{name} {machine.name}", run.remove(), limit_s)
     report.add("other modules", "skipped", ", ".join(sorted(untried)))
+
+
+@asynccontextmanager
+async def standalone_context(
+    target: Target, task: str, bus: Bus, become: Become | None = None
+) -> AsyncGenerator[TaskContext]:
+    """Provide what a built-in module needs to work on a target outside of a run."""
+    async with RunControl(bus).scope(f"{target.name}/{task}") as scope:
+        yield TaskContext(
+            review=NO_REVIEW,
+            target=target,
+            task=task,
+            scope=scope,
+            emit=bus.emit,
+            output=lambda _stream, _line: None,
+            folder=Path(),
+            become=become,
+        )
 
 
 class _TrialRun:
@@ -83,18 +104,9 @@ class _TrialRun:
     async def _converge(self, task: Task) -> bool:
         """Check, apply and check again. Return whether a change was needed."""
         name, args = task
-        module, target, bus = BUILTINS[name].module, self._machine.target, Bus("doctor")
-        async with RunControl(bus).scope(f"{target.name}/{name}") as scope:
-            ctx = TaskContext(
-                review=NO_REVIEW,
-                target=target,
-                task=name,
-                scope=scope,
-                emit=bus.emit,
-                output=lambda _stream, _line: None,
-                folder=Path(),
-                become=self._machine.become if self._trial.privileged else None,
-            )
+        module, target = BUILTINS[name].module, self._machine.target
+        become = self._machine.become if self._trial.privileged else None
+        async with standalone_context(target, name, Bus("doctor"), become) as ctx:
             if not (await module.check(args, ctx)).needs_change:
                 return False
             self.needs_cleanup = bool(self._trial.remove)

@@ -5,15 +5,17 @@
 1. Ask for the address and the login.
 2. For SSH, have each unknown host key confirmed.
 3. Run ``doctor`` on the machine, and show its results.
-4. Write the inventory entry and any secret (``preflight/new_machine.py``).
+4. After a password login over SSH, offer to install the operator's key (``doctor/login_key.py``).
+5. Write the inventory entry and any secret (``preflight/new_machine.py``).
 """
 
 from __future__ import annotations
 
 import asyncio
 import importlib
-from collections.abc import Sequence
+from collections.abc import Coroutine, Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from msgspec import structs
 
@@ -24,6 +26,7 @@ from preflight.errors import ConfigError, PreflightError, Reason, TargetUnreacha
 from preflight.interfaces.sudo import STORE_ADVICE
 from preflight.new_machine import NewMachine
 from preflight.project.inventory.hosts import Host
+from preflight.project.inventory.loader import Project
 from preflight.project.root import CONFIG_NAME
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.secrets.identities import DEFAULT_IDENTITY
@@ -35,12 +38,19 @@ from preflight_tui.console.screens.form import Field, Form
 from preflight_tui.views.text.parts import Parts, label
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines
 
+if TYPE_CHECKING:
+    from preflight.doctor.login_key import OwnKey
+
+_Result = TypeVar("_Result")
+
 _FIELDS = (
     Field("address", "Address", "lobby.example.org, or 192.0.2.10:2222"),
     Field("name", "Name", "the address, without its domain"),
     Field("connection", "Connection", "ssh, winrm or winrm-https"),
     Field("username", "User", "as in ~/.ssh/config, or your own name"),
-    Field("password", "Password", "none; or secret:NAME for a stored one", is_secret=True),
+    Field(
+        "password", "Password", "needed until your key is installed; or secret:NAME", is_secret=True
+    ),
     Field("private_key", "Key file", "your SSH agent and the keys in ~/.ssh"),
     Field("groups", "Groups", "none; or names, separated by commas"),
 )
@@ -60,6 +70,14 @@ class WideChoiceDialog(ChoiceDialog):
 
 class _DeclinedError(Exception):
     """The operator returned to the form."""
+
+
+class _KeyOffer(NamedTuple):
+    """What the confirmation says about the SSH key. An ``answer`` without a ``key`` creates one."""
+
+    lines: Sequence[Parts] = ()
+    answer: Answer | None = None
+    key: OwnKey | None = None
 
 
 def add_machine(home: Session) -> None:
@@ -122,7 +140,8 @@ class _Dialogs:
         report = Report(host)
         if host.transport != "ssh" or await self._verify_host_keys(report):
             await self._diagnose(report)
-        await self._confirm_and_add(machine, host, report)
+        machine, outcome = await self._confirm(machine, host, report)
+        await self._add(machine, host, report, outcome)
 
     async def _verify_host_keys(self, report: Report) -> bool:
         """Have each unknown key on the way to the host confirmed. Return whether all are known."""
@@ -158,21 +177,28 @@ class _Dialogs:
         def show(_result: StepResult) -> None:
             dialog.show(None)
 
-        def stop(_answer: Answer | None) -> None:
-            diagnosis.cancel()
-
         report.on_result = show
-        diagnosis = asyncio.create_task(diagnose(report))
+        await self._behind(dialog, diagnose(report))
+
+    async def _behind(
+        self, dialog: ChoiceDialog, work: Coroutine[object, object, _Result]
+    ) -> _Result:
+        """Do ``work`` while ``dialog`` is open. To close the dialog stops the work."""
+
+        def stop(_answer: Answer | None) -> None:
+            task.cancel()
+
+        task = asyncio.create_task(work)
         try:
             await self._app.push_screen(dialog.unasked(), stop)
-            await asyncio.wait([diagnosis])
+            await asyncio.wait([task])
         finally:
-            diagnosis.cancel()
-        if diagnosis.cancelled():
+            task.cancel()
+        if task.cancelled():
             raise _DeclinedError
         while dialog in self._app.screen_stack:  # the help may be open above it
             await self._app.pop_screen()
-        diagnosis.result()
+        return task.result()
 
     async def _remember_login(self, host: Host) -> None:
         """Keep a password that is not stored for the console's commands."""
@@ -181,31 +207,51 @@ class _Dialogs:
         route = await find_route(host)
         self._home.jobs.sudo.logins[host.name, route[-1].account] = host.password
 
-    async def _confirm_and_add(self, machine: NewMachine, host: Host, report: Report) -> None:
-        """Show the test's results, and add the machine if the operator agrees."""
-        home, name = self._home, plain(host.name)
-        project, lines = home.overview.project, report_lines(report.results)
-        add = Answer(
-            "add.confirm", f"Add {name} to {CONFIG_NAME}" if report.passed else "Add it anyway"
+    async def _confirm(
+        self, machine: NewMachine, host: Host, report: Report
+    ) -> tuple[NewMachine, str]:
+        """Show the test's results. Return what to add, and a sentence about the SSH key."""
+        project, name = self._home.overview.project, plain(host.name)
+        has_logged_in = host.transport == "ssh" and report.info is not None
+        offer = (
+            await _offer_key(host, report) if machine.password and has_logged_in else _KeyOffer()
         )
-        answers = [add]
-        needs_key = machine.has_plain_password and not new_machine.can_encrypt(project)
-        if machine.has_plain_password:
-            answers.append(Answer("add.without_password", "Add it without the password"))
-            secret = new_machine.secret_name(project, host)
-            key = f", with the key in {DEFAULT_IDENTITY}" if needs_key else ""
-            lines += [[], [(f"The password is encrypted as the secret {secret}{key}.", "")]]
-        if host.name in (*project.groups, *host.groups):
-            clash = f"{name} is also a group, which -t {name} selects: go back to rename it."
-            lines += [[], [(clash, "warning")]]
-        if not project.has_inventory:
-            lines += [[], [("Playbooks then run on it instead of on this machine.", "warning")]]
-        title = f"{name} {_verdict(report)}"
-        if await self._choose(title, lines, *answers, recommended=report.passed) != add:
-            # The operator chose not to store the password.
-            machine, needs_key = structs.replace(machine, password=""), False
-            if host.transport == "ssh" and report.info is not None:
-                await self._remember_login(host)
+        title, results = f"{name} {_verdict(report)}", report_lines(report.results)
+        is_safe = report.passed
+        while True:
+            lines, answers = confirmation(project, machine, host, offer, has_passed=report.passed)
+            answer = await self._choose(title, [*results, *lines], *answers, recommended=is_safe)
+            if answer.key == "add.confirm":
+                return machine, ""
+            if answer.key == "add.without_password":
+                if has_logged_in:
+                    await self._remember_login(host)
+                return structs.replace(machine, password=""), ""
+            try:
+                return await self._install_key(machine, host, offer.key)
+            except (PreflightError, OSError) as exc:
+                title, offer = f"{name} still needs its password", _KeyOffer()
+                results: list[Parts] = [[(one_line(str(exc)), "error")]]
+
+    async def _install_key(
+        self, machine: NewMachine, host: Host, key: OwnKey | None
+    ) -> tuple[NewMachine, str]:
+        """Install ``key``, or a new one. Return what :meth:`_confirm` does."""
+        from preflight.doctor.login_key import create_key, install_key  # slow import
+
+        progress: list[Parts] = [[("◔ installing the key, and logging in with it…", "checking")]]
+        dialog = WideChoiceDialog(f"Your SSH key on {plain(host.name)}", progress, decline="Stop")
+        if await self._behind(dialog, install_key(host, key or create_key())):
+            outcome = "It accepts your SSH key. The password is kept for sudo."
+            return structs.replace(machine, password_for="sudo"), outcome
+        outcome = "It accepts your SSH key. The password is not kept."
+        return structs.replace(machine, password=""), outcome
+
+    async def _add(self, machine: NewMachine, host: Host, report: Report, outcome: str) -> None:
+        """Write the inventory entry and any secret, and show the machine in the list."""
+        home, name = self._home, plain(host.name)
+        can_encrypt = new_machine.can_encrypt(home.overview.project)
+        needs_key = machine.has_plain_password and not can_encrypt
         created = await ensure_identity(home.jobs.run_command) if needs_key else ""
         identity = DEFAULT_IDENTITY if needs_key else ""
         warning = await asyncio.to_thread(
@@ -220,10 +266,64 @@ class _Dialogs:
         home.choices.login = {name: getattr(machine, name) for name in _REMEMBERED}
         home.go("targets", host.name)
         check = key_hint(self._app, "home.check", "to see what would change.")
-        notes: list[Parts] = [[(line, "")] for line in plain_lines(created.strip())]
+        notes: list[Parts] = [[(line, "")] for line in plain_lines(f"{outcome}\n{created}".strip())]
         if warning:
             notes += [[(line, "warning")] for line in plain_lines(f"Warning: {warning}")]
         self._app.toast([(f"Added {name}. Press ", ""), check], *notes)
+
+
+async def _offer_key(host: Host, report: Report) -> _KeyOffer:
+    from preflight.doctor.login_key import find_key  # slow import
+
+    try:
+        return key_offer(await find_key(host), is_windows=report.windows)
+    except PreflightError as exc:
+        return _KeyOffer([[(f"Your SSH key cannot be installed: {one_line(str(exc))}", "warning")]])
+
+
+def key_offer(key: OwnKey | None, *, is_windows: bool) -> _KeyOffer:
+    """Offer to install ``key``, or to create one."""
+    from preflight.doctor.login_key import NEW_KEY_FILE
+
+    if key is None:
+        action = "Create an SSH key, install it"
+        which = f"You have no SSH key. A new one has no passphrase: {NEW_KEY_FILE}"
+    else:
+        action = "Install your SSH key"
+        which = f"Your key{' in the agent' if key.needs_agent else ''}: {key.fingerprint}"
+    effect = "With a key, the password is kept only if sudo needs it."
+    if is_windows:
+        effect = "With a key, the password is not kept. All administrators share their keys."
+    answer = Answer("add.install_key", f"{action}, and add the machine")
+    return _KeyOffer([[(which, "")], [(effect, "")]], answer, key)
+
+
+def confirmation(
+    project: Project, machine: NewMachine, host: Host, offer: _KeyOffer, *, has_passed: bool
+) -> tuple[list[Parts], list[Answer]]:
+    """Return the lines below the test's results, and the ways to add the machine."""
+    name = plain(host.name)
+    add = Answer("add.confirm", f"Add {name} to {CONFIG_NAME}" if has_passed else "Add it anyway")
+    answers = [add]
+    if offer.answer is not None:
+        # Not for a stray `y` after a failed test: the answer changes the machine.
+        install = offer.answer._replace(needs_own_key=not has_passed)
+        answers = [install, add._replace(label="Add it, and keep logging in with the password")]
+    login = [*offer.lines]
+    if machine.has_plain_password:
+        answers.append(Answer("add.without_password", "Add it without the password"))
+        secret = new_machine.secret_name(project, host)
+        key = "" if new_machine.can_encrypt(project) else f", with the key in {DEFAULT_IDENTITY}"
+        login.append(
+            [(f"If it is kept, the password is encrypted as the secret {secret}{key}.", "")]
+        )
+    lines: list[Parts] = [[], *login] if login else []
+    if host.name in (*project.groups, *host.groups):
+        clash = f"{name} is also a group, which -t {name} selects: go back to rename it."
+        lines += [[], [(clash, "warning")]]
+    if not project.has_inventory:
+        lines += [[], [("Playbooks then run on it instead of on this machine.", "warning")]]
+    return lines, answers
 
 
 def _verdict(report: Report) -> str:
