@@ -33,6 +33,7 @@ def product(tmp_path_factory):
 @pytest.mark.tier("full", "systemd-service-timer", "systemd-service-with-helper")
 @pytest.mark.tier("full", "systemd-service-crash-variants", "systemd-service-exits-cleanly")
 @pytest.mark.tier("full", "systemd-service-recovers-by-itself")
+@pytest.mark.tier("full", "systemd-service-crash-stays-on-canary")
 @pytest.mark.parametrize("name", sorted(job.name for job in (JOBS / "projects").iterdir()))
 def test_job(name, product, tmp_path):
     command, folders = product

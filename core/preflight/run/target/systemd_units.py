@@ -16,7 +16,7 @@ from preflight.errors import TargetError
 from preflight.interfaces.target import Become, Target
 from preflight.plan.watched_services import WatchedService
 
-JOURNAL_LINES = 20
+JOURNAL_LINES = 30  # enough for the error of a Node program, which precedes its stack trace
 _NEXT_EXIT_WITHIN_S = 10
 _SEPARATOR = "--- next ---"
 _TERMINATED = "143"  # the exit code with which a shell, Java or npm obeys SIGTERM
@@ -195,14 +195,22 @@ async def read_states(
 
 async def read_journal(target: Target, state: UnitState, become: Become | None) -> Journal:
     """Return an empty journal if it cannot be read."""
-    script = _variables(state, lines=JOURNAL_LINES) + _JOURNAL
+    script = _variables(state, lines=2 * JOURNAL_LINES) + _JOURNAL
     with suppress(TargetError, ValueError):
         failure, restarts, *lines = (await target.exec(script, become=become)).text.split("\n")
-        in_order = tuple(line for line in reversed(lines) if line.strip())
+        in_order = _last_failed_run([line for line in reversed(lines) if line.strip()])
         match = re.search(r"Failed with result '([\w-]+)'", failure)
         result = match[1] if match else "success"
         return Journal(_seconds(failure), result, restarts not in ("", "0"), in_order)
     return Journal()
+
+
+def _last_failed_run(lines: list[str]) -> tuple[str, ...]:
+    """Leave out the runs before and after the last failure. In a crash loop they only repeat it."""
+    failures = [number for number, line in enumerate(lines) if ": Failed with result '" in line]
+    lines = lines[: failures[-1] + 1] if failures else lines
+    starts = [number for number, line in enumerate(lines) if line.startswith("Started ")]
+    return tuple(lines[starts[-1] :] if starts else lines)
 
 
 async def is_next_exit_a_crash(target: Target, state: UnitState, become: Become | None) -> bool:

@@ -2,6 +2,7 @@
 # A crash is found whatever systemd does about it. Its journal reaches no alert and no status page.
 debian13 lobby 2201
 apply site.yml
+# shellcheck disable=SC2016 # the service computes the 42, so that only its journal has it
 crash='script=echo no $$((6*7)) GPU; sleep 3; exit 7'
 roll_out() { preflight apply site.yml --waves 1 --soak 10s "$@"; }
 

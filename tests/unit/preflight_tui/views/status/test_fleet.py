@@ -27,7 +27,7 @@ from preflight.status.state import state_of
 from preflight.status.targets import TargetStatus, fleet_status
 from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.views.status import fleet
-from preflight_tui.views.status.target_facts import cause_lines, fact_lines
+from preflight_tui.views.status.target_facts import cause_lines, detail_lines, fact_lines
 from preflight_tui.views.text.parts import text_of
 
 NOW = datetime(2026, 3, 12, 12, tzinfo=UTC).timestamp()
@@ -253,3 +253,11 @@ def test_an_invalid_playbook_is_named_without_the_projects_folder(tmp_path):
     reason = fleet.reason_for(replace(FINE, assessment=found), NOW)
     assert "site.yml:3: bad key" in reason
     assert str(tmp_path) not in reason
+
+
+def test_the_details_show_the_journal_of_a_crashed_service_as_text():
+    health = replace(DARK.health["site.yml"], journal=["[bold]no GPU\x1b[2J"])
+    status = replace(FINE, history=TargetHistory(health={"site.yml": health}))
+    details = "\n".join(map(text_of, detail_lines(status, [], [], NOW)))
+    assert "Journal\n[bold]no GPU" in details
+    assert "\x1b" not in details

@@ -1,0 +1,10 @@
+inventory:
+  hosts:
+    - name: lobby
+      address: 127.0.0.1
+      port: 2201
+      username: deploy
+    - name: shop
+      address: 127.0.0.1
+      port: 2202
+      username: deploy
