@@ -6,6 +6,7 @@ import shlex
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from preflight.errors import TargetError
 from preflight.fetch.journal import JournalTail
@@ -167,8 +168,9 @@ def test_screen_matches_snapshot(keys, snap_compare):
 
 def test_a_machine_that_has_turned_out_to_be_windows_has_no_services():
     home = create_app(Shot("museum")).home
-    family = {s.host.name: s.sighting.info.family for s in home.overview.targets if s.sighting.info}
-    home.reports = {"site.yml": Report(services={name: [Service("a")] for name in family})}
-    others = [name for name in family if family[name] != "windows"]
-    assert 0 < len(others) < len(family)
-    assert services.services_on(home, list(family)) == {Service("a"): others}
+    linux, other, *_ = (status for status in home.overview.targets if status.sighting.info)
+    sighting = replace(other.sighting, info=replace(other.sighting.info, family="windows"))
+    home.overview.targets = [linux, replace(other, sighting=sighting)]
+    names = [linux.host.name, other.host.name]
+    home.reports = {"site.yml": Report(services={name: [Service("a")] for name in names})}
+    assert services.services_on(home, names) == {Service("a"): [linux.host.name]}
