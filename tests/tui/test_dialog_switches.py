@@ -10,6 +10,7 @@ import yaml
 from preflight.records.run_folders import list_runs
 from preflight.request import Request
 from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.home import launch
 from preflight_tui.console.interface import Options
 from screenshots.home_scenes import FixedHome
 from screenshots.shots import Shot, capture, create_app
@@ -60,6 +61,14 @@ async def test_the_wait_survives_other_answers_and_can_be_taken_back(museum):
     waiting, plain = museum.started
     assert (waiting[-1], "--waves" in waiting) == ("--wait-for-targets=8h", True)
     assert plain == ["apply", "site.yml", "-t", "lobby-02,lobby-03"]
+
+
+async def test_many_warnings_leave_the_answers_on_the_screen(museum, monkeypatch):
+    monkeypatch.setattr(launch, "cautions", lambda *_: [[("Careful.", "warning")]] * 20)
+    async with open_app(museum, (80, 24)) as ui:
+        await ui.press("a", "A", "enter")
+        await ui.sees("Careful.", "Not now")
+        assert "Wait for machines that are off" in ui.text
 
 
 @pytest.mark.tier("full")

@@ -159,6 +159,12 @@ def _start(
         home.app.start_run([*_COMMANDS[verb], *_arguments(home, playbook, home.target_args(names))])
 
 
+class LongChoiceDialog(ChoiceDialog):
+    """Keeps five answers on a small screen, however many warnings are above them."""
+
+    DEFAULT_CSS = "LongChoiceDialog #question { max-height: 65vh; }"
+
+
 @dataclass(frozen=True)
 class _ApplyDialog:
     """The confirmation of an apply. An answer that sets an option opens a changed copy of it."""
@@ -199,7 +205,7 @@ class _ApplyDialog:
             answers.append(Answer("apply.wait", "Wait for machines that are off", self._ask_wait))
         shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
         lines: list[Parts] = [*self._description(waves), [], [("$ ", "muted"), (shown, "in")]]
-        ChoiceDialog("Apply", lines, *answers).open(app)
+        LongChoiceDialog("Apply", lines, *answers).open(app)
 
     def _command(self, waves: ApplyWaves, *, by_name: bool) -> list[str]:
         targets = self.home.target_args(self.names, by_name=by_name)
