@@ -11,21 +11,11 @@ from preflight.records.run_folders import list_runs
 from preflight.request import Request
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home import launch
-from preflight_tui.console.interface import Options
-from screenshots.home_scenes import FixedHome
 from screenshots.shots import Shot, capture, create_app
 from tests.tui.harness import open_app, scene_lines
+from tests.tui.test_home_actions import museum as museum
 from tests.tui.test_script import create_run
 from tests.tui.test_snapshots import pytestmark as snapshot_marks
-
-
-@pytest.fixture
-def museum():
-    app = FixedHome("museum", Options())
-    app.home.choices.worst_first = False
-    app.started = []
-    app.start_run = app.started.append
-    return app
 
 
 async def test_read_only_holds_for_one_script(museum):
@@ -50,6 +40,7 @@ async def test_a_script_from_a_run_can_be_read_only(console, tmp_path):
     assert {task["read_only"] for task in tasks} == {True}
 
 
+@pytest.mark.tier("full")
 async def test_the_wait_survives_other_answers_and_can_be_taken_back(museum):
     async with open_app(museum, (80, 24)) as ui:
         await ui.press("down", "space", "down", "space", "A", "enter", "o", "escape")
