@@ -23,7 +23,9 @@ from preflight.bundles.manifest import (
 )
 from preflight.bundles.plan_file import PLAN_NAME, BundledPlan
 from preflight.errors import ConfigError
+from preflight.plan.tags import ALWAYS, NEVER
 from preflight.project.inventory.hosts import PROCESSORS
+from preflight.project.playbook.literal_tags import LITERAL_TAGS
 from preflight.project.playbook.model import Action, TaskSpec
 from preflight.project.playbook.task_keys import slug, task_keys
 from preflight.templating.inputs import Inputs
@@ -32,8 +34,9 @@ from preflight.warnings import Level, Warn
 _SYSTEMS = ("windows", "linux", "darwin")
 _RELEASE = re.compile(r"Preflight v?(\d+)\.")
 _FIREWALL_DEFAULTS_OF_2 = {"direction": "inbound", "protocol": "tcp"}
-# By default these are errors, which ask for an edit of a rule that Preflight accepts.
 _WARNING_LEVELS: dict[str, Level] = {
+    LITERAL_TAGS: "ignore",  # for Preflight, {% %} and {# #} are text
+    # By default these are errors, which ask for an edit of a rule that Preflight accepts.
     Warn.FIREWALL_WIDE_OPEN: "warn",
     Warn.OUTBOUND_LOCAL_PORTS: "warn",
 }
@@ -200,7 +203,8 @@ def _task(
         params=_params(task, release),
         when=task.When or None,
         depends_on=[by_ref[ref] for ref in dependencies],
-        tags=task.Tags or [],
+        # These two names select nothing special in Preflight.
+        tags=[tag for tag in task.Tags or [] if tag not in (ALWAYS, NEVER)],
         ignore_errors=task.IgnoreErrors,
         become=task.Become if isinstance(task.Become, dict) and task.Become else None,
         action=action,

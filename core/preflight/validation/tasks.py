@@ -367,7 +367,9 @@ def unsupported_tasks(
         by_platform.setdefault((_runtime(plan.host), plan.host.transport), []).append(plan)
     renderers = {kind: OfflineRenderer.shared_by(group) for kind, group in by_platform.items()}
     selected, plugins = _not_skipped(plans), discovery.names
+    reported: set[tuple[str, tuple[str, str]]] = set()  # one step speaks for a built-in action
     for task in playbook.tasks:
+        written = (task.builtin_action or task).key
         may_be_empty = task.for_each == [] or isinstance(task.for_each, str)
         if task.key not in selected or not _is_unconditional(task):
             continue
@@ -376,9 +378,12 @@ def unsupported_tasks(
         if not is_builtin(task.module, plugins):
             continue
         for kind, group in by_platform.items():
+            if (written, kind) in reported:
+                continue
             if message := _incompatibility(task, *kind, renderers[kind]):
                 names = (plan.host.name for plan in group if task in plan.all_tasks)
                 if listed := ", ".join(islice(names, 5)):
+                    reported.add((written, kind))
                     yield task.problem(f"cannot run on {listed}: {message}")
 
 

@@ -104,3 +104,16 @@ def test_bundles_of_two_playbooks_keep_separate_state(tmp_path):
     apply("base", folder("A"))
     assert "task_removed" not in apply("show", folder("B"))
     assert "task_removed" in apply("base", folder("C"))
+
+
+def test_jinja_tags_and_the_tags_always_and_never_are_nothing_special(tmp_path):
+    text = "a {# keep #} {% if user %}b{% endif %}"
+    scope = {"Vars": {"page": text}}
+    page = task("Page", "file", {"dest": "page", "content": text + "{{ vars.page }}"}, Scope=scope)
+    tagged = [logs(name) | {"Tags": [tag]} for name, tag in [("N", "never"), ("A", "always")]]
+    bundle = str(write_bundle(tmp_path, [page, *tagged, logs("C") | {"Tags": ["c"]}]))
+    for flags in ([], ["--tags", "c"]):
+        result = preflight(tmp_path, "apply", "--bundle", bundle, *flags)
+        assert result.code == 0, result.err
+    assert (tmp_path / "page").read_text() == text * 2
+    assert (tmp_path / "order").read_text() == "NACC"

@@ -12,7 +12,6 @@ from typing import IO, NamedTuple
 
 _MAX_BYTES = 300 * 1024  # curl's limit
 _INTERIM_STATUS = re.compile(r"HTTP/\S+ +1(?!01)\d\d\b")  # such as 103 Early Hints
-_BODY_HEADERS = ("content-length", "transfer-encoding", "content-encoding")
 
 
 class Head(NamedTuple):
@@ -53,22 +52,21 @@ def read_head(stream: IO[bytes]) -> Head:
             if headers and line[0] in " \t":
                 headers[-1] += " " + line.strip()
             else:
-                headers.append(line)
+                name, colon, value = line.partition(":")
+                headers.append(name.strip() + colon + value)
         if not _INTERIM_STATUS.match(status_line):
             is_complete = line is not None
             return Head(status_line, headers, _framing(headers) if is_complete else None)
 
 
 def _framing(headers: list[str]) -> str | None:
-    values: dict[str, set[str]] = {name: set() for name in _BODY_HEADERS}
+    values: dict[str, set[str]] = {"content-length": set(), "transfer-encoding": set()}
     for line in headers:
         name, colon, value = line.lower().partition(":")
         if not colon:  # this may already be the body
             return None
         if name in values:
             values[name].update(part.strip() for part in value.split(","))
-        elif name.strip() in values:  # some clients obey such a header, and others ignore it
-            return None
     if codings := values["transfer-encoding"] - {"", "identity"}:
         return "Transfer-Encoding: chunked" if codings == {"chunked"} else None
     if not values["content-length"]:

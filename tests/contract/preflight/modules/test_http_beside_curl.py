@@ -74,6 +74,7 @@ def answering(answer):
         (b"Content-Type: multipart/related; boundary=x\r\n" + LENGTH, b"film"),
         (b"Content-Type: message/rfc822\r\n" + LENGTH, b"film"),
         (b"Set-Cookie: a=b\r\n" * 150 + LENGTH, b"film"),
+        (b"Content-Length : 4\r\n", b"film"),
         (LENGTH * 2, b"film"),
         (b"Transfer-Encoding: identity\r\n" + LENGTH, b"film"),
         (b"Bad name: x\r\nTransfer-Encoding: Chunked \r\n", CHUNKS),
@@ -92,8 +93,6 @@ async def test_odd_headers_give_the_file_that_curl_gets(download, headers, body)
     [
         b"Content-Length: 1\r\n" + LENGTH + b"\r\nfilm",
         b"Content-Length: secret\r\n\r\nfilm",
-        b"Content-Length : 9\r\n\r\nfilm",
-        b"Content-Encoding : gzip\r\n\r\nfilm",
         b"Transfer-Encoding: gzip\r\n" + LENGTH + b"\r\nfilm",
         b"Server: x\r\nsecret\r\n\r\nfilm",
         b"Server: x\r\n",
@@ -109,8 +108,9 @@ async def test_body_whose_length_or_encoding_is_uncertain_is_refused(download, t
     assert not (tmp_path / "film").exists()
 
 
-async def test_odd_header_does_not_hide_that_the_body_is_cut_short(download):
-    with answering(b"HTTP/1.1 200 OK\r\nBad name: x\r\n" + LENGTH + b"\r\nfi") as url:
+@pytest.mark.parametrize("headers", [b"Bad name: x\r\n" + LENGTH, b"Content-Length : 4\r\n"])
+async def test_odd_header_does_not_hide_that_the_body_is_cut_short(download, headers):
+    with answering(b"HTTP/1.1 200 OK\r\n" + headers + b"\r\nfi") as url:
         assert await download(url) == "the transfer ended early"
 
 
