@@ -281,6 +281,7 @@ async def _take_frame(
                 ctx.target,
                 display=display,
                 become=ctx.become,
+                become_at_once=ctx.become is not None,
                 allow_jpeg=True,
                 has_own_timeout=ctx.pipeline.has_own_timeout,
                 may_wake=ctx.run.may_wake_screen,

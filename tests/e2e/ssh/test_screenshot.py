@@ -7,6 +7,7 @@ import pytest
 from PIL import Image
 
 from preflight.errors import TargetError
+from preflight.interfaces.target import Become
 from preflight.modules import capture
 from tests.support.command import preflight
 from tests.support.ssh_fixtures import ssh_target
@@ -62,6 +63,29 @@ async def test_captures_the_kiosk_as_its_user_or_through_sudo(server, tmp_path):
             assert_shows_grid(image)
         assert f'<img src="{name}.png"' in (gallery / "index.html").read_text()
     assert not any(path.stat().st_mode & 0o077 for path in (gallery, *gallery.glob("[!.]*")))
+
+
+@pytest.mark.parametrize(
+    ("owner", "login", "user", "accounts"),
+    [
+        ("plain", "free", "root", ["root"]),
+        ("asks", "asks", "root", ["root", "login"]),  # sudo refuses, but is not needed
+        ("free", "free", "plain", ["login"]),
+    ],
+)
+@pytest.mark.tier("full", user="plain")
+async def test_become_is_used_at_once(server, monkeypatch, owner, login, user, accounts):
+    run, used = capture._run, []
+
+    async def record(target, script, env, become=None):
+        used.append(become.user if become else "login")
+        return await run(target, script, env, become)
+
+    monkeypatch.setattr(capture, "_run", record)
+    async with ssh_target(server, owner) as kiosk, ssh_target(server, login) as target:
+        await kiosk.exec(START_X)
+        assert await capture.capture(target, become=Become(user=user), become_at_once=True)
+    assert used == accounts
 
 
 async def test_stops_a_capture_that_sends_too_much(servers, tmp_path, monkeypatch):

@@ -49,6 +49,7 @@ async def capture(
     *,
     display: str = "",
     become: Become | None = None,
+    become_at_once: bool = False,
     retry_blocked: bool = False,
     allow_jpeg: bool = False,
     has_own_timeout: bool = False,
@@ -58,6 +59,7 @@ async def capture(
     """Return the target's screen as PNG or gzipped XWD. Raises :class:`PreflightError`.
 
     ``become``, by default root, is used only for a Linux session that the login cannot read.
+    With ``become_at_once``, root is tried first, and prefers the login's own session.
     A ``display`` that ends in ``.png`` is a file on the target, which stands for its screen.
     ``retry_blocked`` tries even if antivirus software has recently blocked a capture.
     With ``allow_jpeg``, a frame above ``JPEG_ABOVE_BYTES`` comes as a JPEG of full size, if the
@@ -88,17 +90,37 @@ async def capture(
         "PREFLIGHT_WAKE": str(int(may_wake)),
         "PREFLIGHT_SMALL": str(int(allow_small)),
     }
+    if target.account.uid == 0:
+        return _output(await _run(target, "capture.sh", env))
+    become = become or Become()
+    elevated = None
+    if become_at_once and become.user == "root":
+        login = {"PREFLIGHT_LOGIN": str(target.account.uid)}
+        elevated = await _try_sudo(target, env | login, become)
+        if isinstance(elevated, ExecResult):
+            return _output(elevated)
+
     result = await _run(target, "capture.sh", env)
-    if result.exit_code in (_NO_ACCESS, _ABSENT) and target.account.uid != 0:
-        try:
-            result = await _run(target, "capture.sh", env, become or Become())
-        except TargetError as exc:
-            if not exc.reason.startswith("sudo"):
-                raise
-            hint = "to capture another user's session, log in as that user or allow sudo"
-            error = TargetError(f"{result.error_text.strip()} ({hint})", exc.reason)
-            raise error.with_parts(_parts(result)) from exc
-    return _output(result)
+    if result.exit_code not in (_NO_ACCESS, _ABSENT):
+        return _output(result)
+    elevated = elevated or await _try_sudo(target, env, become)
+    if isinstance(elevated, ExecResult):
+        return _output(elevated)
+    hint = "to capture another user's session, log in as that user or allow sudo"
+    error = TargetError(f"{result.error_text.strip()} ({hint})", elevated.reason)
+    raise error.with_parts(_parts(result)) from elevated
+
+
+async def _try_sudo(
+    target: Target, env: dict[str, str], become: Become
+) -> ExecResult | TargetError:
+    """Return the result of the Linux script, or the error with which sudo has refused."""
+    try:
+        return await _run(target, "capture.sh", env, become)
+    except TargetError as exc:
+        if not exc.reason.startswith("sudo"):
+            raise
+        return exc
 
 
 async def _capture_windows(target: Target, env: dict[str, str]) -> bytes:

@@ -4,6 +4,7 @@
 # Unless PREFLIGHT_ANSWER_S is 0, give up if the display does not answer in so many seconds.
 # If PREFLIGHT_WAKE is 1, wake a kiosk's screen that is dark because of its screen_hours.
 # If PREFLIGHT_SMALL is 1, grim scales the frame down, and "small:" precedes it.
+# PREFLIGHT_LOGIN may name the ID of an account whose sessions are tried first.
 #
 # Exit codes, of which 5, 6 and 7 count as downtime:
 #   3  root may find a session that this account cannot read
@@ -69,7 +70,19 @@ clients() {
     }'
 }
 
-wayland_first() { awk '/^:/ { x11 = x11 $0 "\n"; next } { print } END { printf "%s", x11 }'; }
+# A kiosk has the screen to itself, and its socket is in the usual place.
+is_kiosk() {
+  [ -z "$PREFLIGHT_DISPLAY" ] && [ -e /etc/systemd/system/multi-user.target.wants/preflight-kiosk.service ] || return
+  set -- /run/user/*/preflight-kiosk.pid
+  [ -e "$1" ]
+}
+
+# Put the login's own sessions first, and within each group Wayland before X11.
+best_first() {
+  sort -u | awk -F '|' -v login="$PREFLIGHT_LOGIN:" '
+    { rank = (index($2, login) == 1 ? 0 : 2) + ($1 ~ /^:/); lines[rank] = lines[rank] $0 "\n" }
+    END { printf "%s", lines[0] lines[1] lines[2] lines[3] }'
+}
 
 # The session's owner chose these values, so root uses them with that owner's rights.
 in_session() {
@@ -179,7 +192,7 @@ wake_kiosk() {
 }
 
 # Without a monitor, the kiosk's labwc draws on a virtual output, which nobody sees.
-has_only_fallback() { [ "$(in_time wlopm 2>/dev/null | cut -d ' ' -f 1)" = NOOP-fallback ]; }
+has_only_fallback() { case $(in_time wlopm 2>/dev/null) in 'NOOP-fallback on' | 'NOOP-fallback off') ;; *) false ;; esac; }
 
 # The next two functions exit after a capture. Otherwise they set $cause, if the session still runs.
 capture_gnome() {
@@ -246,7 +259,7 @@ can_switch_user=
 if [ "$(id -u)" = 0 ] && setpriv --version >/dev/null 2>&1; then can_switch_user=1; fi
 servers=$(x_servers 2>/dev/null)
 [ -z "$servers" ] || servers=$(printf '%s\n' "$servers" | sort -t: -k2n)
-sessions=$({ printf '%s\n' "$servers"; wayland_sockets; clients; } 2>/dev/null | sort -u | wayland_first)
+sessions=$({ printf '%s\n' "$servers"; wayland_sockets; is_kiosk || clients; } 2>/dev/null | best_first)
 # Never fall back to a second X server, which would show something other than the kiosk.
 main_x=${PREFLIGHT_DISPLAY:-${servers%%|*}}
 problem="no X11 or Wayland session found${PREFLIGHT_DISPLAY:+ on $PREFLIGHT_DISPLAY}: is a desktop running?"

@@ -38,3 +38,13 @@ def test_each_process_names_its_own_session(tmp_path, runner, probe):
         f":2|{owner}|/a=b:c",
         f"wayland-0|{owner}|/run/a b",
     ]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="the script is for Linux")
+@pytest.mark.parametrize(("login", "order"), [("", "bdac"), ("100", "dcba"), ("1000", "badc")])
+def test_root_prefers_the_logins_own_session_and_then_wayland(login, order):
+    sessions = ":0|1000:1|a\nwayland-0|1000:1|b\n:1|100:1|c\nwayland-1|100:1|d\n"
+    functions, _ = (files(capture) / "capture.sh").read_text().split("\nLC_ALL=C")
+    script = f"{functions}LC_ALL=C PREFLIGHT_LOGIN={login}; best_first"
+    found = subprocess.check_output(["sh", "-c", script], input=sessions, text=True)
+    assert "".join(line[-1] for line in found.splitlines()) == order
