@@ -137,6 +137,7 @@ tasks:
   - name: Start
     _check_ahead: true
     when: state in ['running', 'started', 'restarted']
+    register: start
     shell:
       cmd: /usr/local/bin/preflight-app
       args: ["{{ 'start-afresh' if state == 'restarted' else 'start' }}", "{{ name }}"]
@@ -151,10 +152,11 @@ tasks:
           echo "$NAME is to be started"
           exit 1
 
+  # If "Start" had nothing to do, its guard has already looked for the command and for copies.
   # This warns in a check of what fails "Start" in an apply. A new build may still bring the command.
   - name: Look for the command
     _check_ahead: true
-    when: *installs
+    when: &not_yet_asked [*installs, "state == 'stopped' or start.changed"]
     read_only: true
     ignore_errors: true
     shell:
@@ -176,7 +178,7 @@ tasks:
   # Before the first apply, a check finds no launcher to ask.
   - name: Look for a copy that was started by hand
     _check_ahead: true
-    when: *installs
+    when: *not_yet_asked
     read_only: true
     ignore_errors: true
     shell:

@@ -10,7 +10,7 @@
 #   $account $folder $program $command_line $wait_for $probe $probe_command $stop_timeout: the
 #     settings
 #   $reason: why the app is blocked
-#   $handover_from $marked: only emptied, for the search for processes
+#   $handover_from $marked $entry: only emptied, for the search for processes and the account
 # Sets for itself: $held_boot $held_until
 
 # --- Limits, paths and settings
@@ -40,7 +40,7 @@ LOG_BYTES=2000000
 
 . /etc/preflight/session.sh
 self=/usr/local/bin/preflight-app apps=/etc/preflight/apps changed=/etc/preflight/changed
-verb=$1 name=$2 handover_from='' marked=''
+verb=$1 name=$2 handover_from='' marked='' entry=''
 app=$apps/$name state=$HOME/.local/state/preflight
 read -r boot </proc/sys/kernel/random/boot_id
 read -r machine 2>/dev/null </etc/machine-id # tells a container's apps from ours
@@ -68,11 +68,11 @@ read_settings() {
   [ -e "$1/settings" ] && . "$1/settings" && program=$1 command_line=$*
 }
 
-# A new value already applies to the old build.
-print_stop_timeout() (
+# A new value already applies to the old build. Call this only in $(...), since it reads settings.
+print_stop_timeout() {
   read_settings "$1/next" || read_settings "$1"
   echo "$stop_timeout"
-)
+}
 
 # Succeed, and set $reason, if the app must not be started now.
 is_blocked() {

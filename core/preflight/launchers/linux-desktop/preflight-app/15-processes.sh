@@ -4,7 +4,8 @@
 #   $comm $parent $stat: of the process that read_process has last read
 #   $mark: the limit of file locks that marks the app or its probe
 #   $marked: whose mark that is, to save working it out again
-#   $members: the processes among which a successor is sought
+#   $members: the processes that have the mark
+#   $successors: those of them that can keep the app up
 # Sets for itself: $limits $member $pid $receiver $shell $sum
 
 # --- An app's processes
@@ -25,20 +26,28 @@ send_signal() { for receiver in $2; do kill "-$1" "$receiver" 2>/dev/null; done;
 find_mark() {
   [ "$marked" != "$machine $name${1:+ $1}" ] || return 0
   marked="$machine $name${1:+ $1}"
-  sum=$(echo "$marked" | cksum)
+  sum=$(cksum <<END
+$marked
+END
+  )
   mark=$((${sum% *} % 1000000000 + 1000000000))
 }
 
-# Print the processes that have $mark.
-print_marked() {
+# Set $members to the processes that have $mark.
+find_members() {
+  members=''
   # shellcheck disable=SC2013 # the names have no spaces
   for limits in $(grep -ls "^Max file locks  *$mark " /proc/[0-9]*/limits); do
     limits=${limits#/proc/}
-    if is_alive "${limits%/*}"; then echo "${limits%/*}"; fi
+    if is_alive "${limits%/*}"; then members="$members ${limits%/*}"; fi
   done
 }
 
-processes() { find_mark; print_marked; }
+processes() {
+  find_mark
+  find_members
+  for member in $members; do echo "$member"; done
+}
 
 is_shell() {
   for shell in sh bash dash zsh; do
@@ -77,16 +86,18 @@ is_helper() {
   return 1
 }
 
-# Print the processes that can keep the app up.
-successors() {
-  members=$(processes)
+find_successors() {
+  find_mark
+  find_members
+  successors=''
   for pid in $members; do
-    if [ -z "$handover_from" ] || ! is_helper "$pid"; then echo "$pid"; fi
+    if [ -z "$handover_from" ] || ! is_helper "$pid"; then successors="$successors $pid"; fi
   done
 }
 
 find_program() {
-  for pid in $(successors); do
+  find_successors
+  for pid in $successors; do
     if read_process "$pid" && ! is_reporter; then return 0; fi
   done
   return 1

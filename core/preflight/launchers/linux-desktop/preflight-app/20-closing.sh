@@ -2,12 +2,19 @@
 #
 # Sets:
 #   $killed: a message if that took force, or else nothing
-# Sets for itself: $asked $later $limit $pid $pids $ready $unasked
+# Sets for itself: $asked $later $limit $pid $pids $ready $runtimes $unasked
 
 # --- Closing an app
 
-# It passes no signal on. It serves the app's files until the app ends, and then cleans up.
-is_appimage_runtime() { case $(readlink "/proc/$1/exe") in *.[Aa]pp[Ii]mage) ;; *) return 1 ;; esac; }
+# Set $runtimes to the runtimes of AppImages among $pids. Such a runtime passes no signal on. It
+# serves the app's files until the app ends, and then cleans up.
+find_appimage_runtimes() {
+  set --
+  for pid in $pids; do set -- "$@" "/proc/$pid/exe"; done
+  runtimes=$(find "$@" -maxdepth 0 -lname '*.[Aa]pp[Ii]mage' 2>/dev/null)
+}
+
+is_appimage_runtime() { is_among "$1" "$runtimes"; }
 
 # A program closes its own children, in the order that saves their data. A shell does not. A filter
 # such as tee ends with its input, and the app may still print while it saves.
@@ -23,6 +30,8 @@ is_closed_by_another() {
 
 # Send one SIGTERM to each process of $unasked whose turn has come. A second can cut a save short.
 ask_to_close() {
+  [ -n "$unasked" ] || return 0
+  find_appimage_runtimes
   ready='' later=''
   for pid in $unasked; do
     if is_closed_by_another "$pid"; then later="$later $pid"; else ready="$ready $pid"; fi

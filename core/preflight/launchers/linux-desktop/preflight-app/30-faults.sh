@@ -10,7 +10,7 @@
 #   $phase $window_grade: the grade of the worst fault, and that of the window's
 #   $fault $probe_fault: what is amiss, for the status
 #   $fault_cause $window_cause $probe_cause: the same as the cause of a crash
-# Sets for itself: $alive_at $ancestor $grade $members $tried_pid
+# Sets for itself: $alive_at $ancestor $grade $tried_pid
 
 # --- Faults of a running app
 
@@ -42,8 +42,8 @@ follow_window() {
   if [ -z "$code" ] && ! is_shell "$command_pid" && is_alive "$command_pid"; then
     if find_window "$command_pid"; then had_own_window=true; elif is_alive "$command_pid"; then forget_window; fi
   elif [ -z "$window_pid" ] || ! is_alive "$window_pid"; then
-    members=$(successors)
-    if find_window "$members"; then find_window_owner "$members"; fi
+    find_successors
+    if find_window "$successors"; then find_window_owner "$successors"; fi
   fi
   if [ -n "$window_pid" ]; then
     [ -n "$window_opened" ] || log "process $window_pid has a window ($window_program)"
@@ -61,7 +61,8 @@ follow_window() {
 end_probe() {
   ! is_alive "$probe_pid" || send_signal KILL "$probe_pid"
   find_mark probe
-  send_signal KILL "$(print_marked)"
+  find_members
+  send_signal KILL "$members"
   tried_pid=$probe_pid probe_pid=''
   [ -z "$tried_pid" ] || wait "$tried_pid" 2>/dev/null
 }

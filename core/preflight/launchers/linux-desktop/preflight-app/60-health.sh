@@ -5,8 +5,8 @@
 #   $page: what the browser's extension says of its page
 #   $served $phase $started $crashes $crashed $unhealthy_until $last_cause $token $early_exits
 #     $early_after $fault $forgiven: the launcher's variables, as read from that file
-# Sets for itself: $began $failed_at $line $output $page_cause $page_since $record $remark $reports
-#   $stamp
+# Sets for itself: $began $failed_at $line $new_line $output $page_cause $page_since $record $remark
+#   $reports $stamp
 
 # --- Health, as the account
 
@@ -87,10 +87,8 @@ plain_lines() {
     LC_ALL=C sed -E 's/[[:cntrl:]]|\xc2[\x80-\x9f]|\xe2\x80[\xa8-\xae]//g'
 } 2>/dev/null
 
-print_details() {
-  find_reports
-  [ ! -f "$reports/$name.details" ] || head -n 2 "$reports/$name.details"
-}
+has_details() { find_reports; [ -f "$reports/$name.details" ]; }
+print_details() { head -n 2 "$reports/$name.details"; }
 
 # Print a line each: the verdict with its figures, its reason, and a running app's details and remark.
 own_status() {
@@ -104,7 +102,7 @@ own_status() {
     starting:*) problem=${problem:-has been up for less than $HEALTHY_S s} ;;
   esac
   printf '%s\n' "$problem" | sed 's|//[^/]*@|//|' # without a password
-  [ -z "$uptime" ] || print_details
+  if [ -n "$uptime" ] && has_details; then print_details; fi
 }
 
 # Print the app's last three distinct lines since its deploy or sign-in, as one short and plain line.
@@ -129,14 +127,20 @@ fail_without_launcher() {
   die "$name is not running: it starts when $USER next signs in"
 }
 
+# Succeed if the app was running at the last look, is still too young, and has no new status.
+is_only_too_young() {
+  [ -n "$uptime" ] && ! is_blocked && ! has_lasted "$started" $HEALTHY_S &&
+    IFS='' read -r new_line 2>/dev/null <"$state/$name.status" && [ "$new_line" = "$line" ]
+}
+
 own_health() {
-  find_mark # once, instead of in each subshell
   read_clock
   began=$now failed_at=''
   while ! is_blocked; do
     assess
     if [ $verdict = healthy ] && [ -z "$problem" ]; then
-      remark=$(print_details | sed 1d | plain_lines)
+      remark=''
+      if has_details; then remark=$(print_details | sed 1d | plain_lines); fi
       printf '%s\n' "$name has been running for $uptime s${remark:+; $remark}"
       [ -z "$remark" ] || warn app_remark "$name: $remark" # a report leaves out the message of a check that passes
       return
@@ -150,6 +154,7 @@ own_health() {
       fail_health "${problem:-does not stay up}"
     fi
     sleep 1
+    while is_only_too_young; do sleep 1; done
   done
   die "$name is $reason"
 }

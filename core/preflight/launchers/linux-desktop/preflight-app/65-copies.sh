@@ -1,19 +1,30 @@
 # Find copies of an app that no launcher has started, and close them or warn. This runs as root.
 #
-# Sets for itself: $child $copies $copy $executable $file $ours $pid $real $words
+# Sets:
+#   $outsiders: the processes that use the app's folder without a launcher
+#   $copies: the processes of the copies among them
+# Sets for itself: $child $copy $executable $file $limits $ours $pid $real $words
 
 # --- Copies of an app that no launcher has started, as root
 
-# Print the ID of each process that uses the folder without a launcher.
-list_outsiders() {
+find_outsiders() {
+  outsiders=''
   read_settings "$app/next" && [ -d "$folder" ] || return 0
-  [ ! "$folder" -ef "$(getent passwd "$account" | cut -d: -f6)" ] || return 0 # all of a desktop runs there
+  look_up_account
+  [ ! "$folder" -ef "$home" ] || return 0 # all of a desktop runs there
   real=$(realpath "$folder")
-  {
+  set --
+  for pid in $({
     find /proc/[0-9]*/exe /proc/[0-9]*/cwd -maxdepth 0 -printf '%h/ %l/\n' | grep -F " $real/"
     grep -lF "$real/" /proc/[0-9]*/cmdline
-  } | cut -d/ -f3 | sort -nu | while read -r pid; do
-    grep -q '^Max file locks  *unlimited' "/proc/$pid/limits" && [ "/proc/$pid/root$app" -ef "$app" ] && echo "$pid"
+  } | cut -d/ -f3 | sort -nu); do
+    [ ! "/proc/$pid/root$app" -ef "$app" ] || set -- "$@" "/proc/$pid/limits"
+  done
+  [ $# != 0 ] || return 0
+  # shellcheck disable=SC2013 # the names have no spaces
+  for limits in $(grep -l '^Max file locks  *unlimited' "$@"); do
+    limits=${limits#/proc/}
+    outsiders="$outsiders ${limits%/*}"
   done
 } 2>/dev/null
 
@@ -44,29 +55,29 @@ family() {
   for child in $(pgrep -P "$1"); do family "$child"; done
 }
 
-# Print the processes of the copies that were started by hand, unless ours could not take their place.
+# Succeed, and set $copies, if copies were started by hand, unless ours could not take their place.
 # A copy that has started us, as through an update button, stays.
-list_copies() (
-  [ ! -e "$app/stopped" ] && read_settings "$app/next" && pgrep -u "$account" >/dev/null || exit 0
-  for copy in $(list_outsiders); do
+find_copies() {
+  [ ! -e "$app/stopped" ] && find_outsiders && [ -n "$outsiders" ] && pgrep -u "$account" >/dev/null || return
+  copies=$(for copy in $outsiders; do
     is_copy "$copy" && ! is_among $$ "$(family "$copy")" && family "$copy"
-  done | sort -nu
-) 2>/dev/null
+  done | sort -nu)
+  [ -n "$copies" ]
+} 2>/dev/null
 
 remaining_copies() { for copy in $copies; do is_alive "$copy" && echo "$copy"; done; }
 
 close_copies() {
-  copies=$(list_copies)
-  [ -n "$copies" ] || return 0
+  find_copies || return 0
   close_and_report remaining_copies
   warn app_other_copy "closed a copy of $name that preflight did not start: if it has an autostart, remove that"
 }
 
-# Warn of a program that may be a copy, but is not safe to close, or has come back.
+# Warn of one of $outsiders that may be a copy, but is not safe to close, or has come back.
 warn_of_other_copy() {
-  read_settings "$app/next" || return 0
-  real=$(realpath -m "$folder") executable=$(find_in_path)
-  for pid in $(list_outsiders); do
+  [ -n "$outsiders" ] && read_settings "$app/next" || return 0
+  executable=$(find_in_path)
+  for pid in $outsiders; do
     if is_shell "$pid" || ! read_process "$pid"; then continue; fi
     case $(readlink "/proc/$pid/exe") in
       "$real"/*) ;;

@@ -20,9 +20,12 @@ adopt_settings() {
   done
 }
 
-find_in_path() (PATH=$PATH:/snap/bin:/usr/games && command -v "$program")
+find_in_path() { PATH=$PATH:/snap/bin:/usr/games && command -v "$program"; } # only for $(...)
 is_in_path() { [ -f "$(find_in_path)" ]; }
-has_crlf() { head -c 256 "$folder/$program" 2>/dev/null | head -n 1 | grep -aq "^#!.*$(printf '\r')"; }
+
+has_crlf() {
+  [ -f "$folder/$program" ] && head -c 256 "$folder/$program" 2>/dev/null | head -n 1 | grep -aq "^#!.*$(printf '\r')"
+}
 
 has_program() {
   read_settings "$app/next" || return 0

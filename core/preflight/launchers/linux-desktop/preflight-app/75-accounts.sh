@@ -2,7 +2,8 @@
 #
 # Sets:
 #   $account: for a browser of all accounts, the one that runs it
-# Sets for itself: $began $entry $group $home $pid $task
+#   $group $home: the account's
+# Sets for itself: $began $entry $pid $task
 
 # --- The app's account, as root
 
@@ -13,14 +14,19 @@ find_account() {
   pid=$(pgrep -nf "$self (run|join) $name\$") && account=$(stat -c %U "/proc/$pid")
 }
 
+look_up_account() {
+  # name:password:uid:gid:comment:home:shell
+  case $entry in "$account":*) ;; *) entry=$(getent passwd "$account") ;; esac
+  group=${entry#*:*:*:} home=${entry#*:*:*:*:*:}
+  group=${group%%:*} home=${home%%:*}
+}
+
 # Run a verb as the app's account. Further arguments are a command that runs it.
 as_account() {
   task=$1
   shift
   find_account || return
-  entry=$(getent passwd "$account") # name:password:uid:gid:comment:home:shell
-  group=${entry#*:*:*:} home=${entry#*:*:*:*:*:}
-  group=${group%%:*} home=${home%%:*}
+  look_up_account
   "$@" setpriv --reuid="$account" --regid="$group" --init-groups \
     env -i HOME="$home" USER="$account" LOGNAME="$account" PATH=/usr/local/bin:/usr/bin:/bin $self "$task" "$name"
 }

@@ -30,6 +30,7 @@ close_and_report() {
 
 close_app() {
   close_and_report processes
+  [ -n "$(old_loops)" ] || return 0
   for second in $(seq 0 $PATIENCE_S); do
     loops=$(old_loops | paste -sd,)
     [ -n "$loops" ] || return 0

@@ -31,7 +31,9 @@ start() {
   describe
 }
 
-print_declared_stop() { grep -qsx declared "$app/stopped" && echo "$name is stopped, as the playbook says"; }
+print_declared_stop() {
+  [ -e "$app/stopped" ] && grep -qsx declared "$app/stopped" && echo "$name is stopped, as the playbook says"
+}
 
 # next/ may hold the settings for a build that has not arrived, so keep the current ones.
 restart() {
@@ -45,9 +47,15 @@ restart() {
   describe
 }
 
+# Succeed if "start" has nothing to do. The same search for copies then also gives the warning.
 is_started() {
-  [ ! -e "$paused" ] && [ -e $changed ] && [ -z "$(list_copies)" ] || return
-  [ ! -e "$app/stopped" ] && [ ! -e "$app/held" ] && has_program && ! has_new_settings && ! as_account lacks-launcher
+  [ ! -e "$paused" ] && [ -e $changed ] && [ ! -e "$app/stopped" ] && [ ! -e "$app/held" ] || return
+  has_program && ! has_new_settings && ! find_copies || return
+  if as_account has-launcher; then echo "$name is started"
+  elif as_account lacks-launcher; then return 1
+  else describe
+  fi
+  warn_of_other_copy
 }
 
 health() {
@@ -88,10 +96,10 @@ control() {
     stop) [ -e "$app/stopped" ] || write stopped ''; close_app; echo "stopped $name" ;;
     remove) hold; rm -f "$app/settings"; rm -rf "$app" && echo "removed $name" ;;
     health) health ;;
-    is-started) is_started && describe ;;
+    is-started) is_started ;;
     program) print_program ;;
     processes) processes ;;
-    other-copies) warn_of_other_copy ;;
+    other-copies) find_outsiders; warn_of_other_copy ;;
     hold) hold_folder ;;
     shorten-hold) shorten_hold; for_neighbours shorten_hold ;;
     release) make_programs_executable; release_if_held; for_neighbours release_if_held ;; # after a failed swap

@@ -1,7 +1,7 @@
 # Warn if the console signs an account in, but nothing starts a desktop for it.
 # shellcheck shell=sh
 
-[ ! -L /etc/systemd/system/display-manager.service ] || exit 0
+[ ! -L /etc/systemd/system/display-manager.service ] && [ ! -e /etc/preflight/kiosk/settings ] || exit 0
 account=$(sed -n 's/.*--autologin \([^ ]*\).*/\1/p' /etc/systemd/system/getty@tty1.service.d/*.conf 2>/dev/null | tail -n 1)
 home=$(getent passwd -- "$account" | cut -d: -f6)
 [ -n "$home" ] || exit 0
