@@ -104,6 +104,7 @@ tasks:
     _check_ahead: true
     when: *present
     tags: [packages]
+    register: session
     system_package:
       packages: >-
         {{ ['labwc', 'xwayland', 'libpam-systemd', 'dbus-user-session', 'kbd', 'procps', 'grim', 'libjpeg-turbo-progs',
@@ -139,18 +140,20 @@ tasks:
   - name: Account
     _check_ahead: true
     when: *present
+    register: account
     user: {name: "{{ username }}", groups: "{{ ['video'] if media_folder else [] }}"}
 
+  # Without a change since the first look, the later steps use that one.
   - name: Look again
     _check_ahead: true
-    when: *present
+    when: &is_prepared [*present, account.changed or session.changed or extras.changed or extras.failed]
     read_only: true
     register: prepared
     shell: *look
 
   - name: Check what was installed
     _check_ahead: true
-    when: *present
+    when: *is_prepared
     assert:
       that: prepared.stdout_lines[0] != 'refused'
       fail_msg: "{{ prepared.stdout_lines[-1] }}"
@@ -159,7 +162,7 @@ tasks:
     _check_ahead: true
     when: *has_folder
     assert:
-      that: "'program-missing' not in prepared.stdout_lines"
+      that: "'program-missing' not in prepared.stdout_lines | default(machine.stdout_lines)"
       fail_msg: >-
         {{ 'media_folder needs the package mpv' if media_folder else 'site_folder needs the packages apache2-bin and media-types' }}:
         install what is missing, or apply without --skip-tags packages
@@ -262,7 +265,7 @@ tasks:
       dest: &policy /etc/chromium/policies/managed/preflight-kiosk.json
       content_template: policy.json.j2
       owner: root
-      group: "{{ prepared.stdout_lines[0] }}"
+      group: "{{ prepared.stdout_lines | default(machine.stdout_lines) | first }}"
       mode: "0640"
 
   - name: Browser
@@ -349,6 +352,7 @@ tasks:
       - Screen
     shell: {cmd: *control, args: [start]}
 
+  # is-started also warns of other automatic sign-ins. Before the first apply, a check finds no script to ask.
   - name: Keep it started
     _check_ahead: true
     when: *present
@@ -360,19 +364,12 @@ tasks:
         - -c
         - |
           [ ! -e /etc/preflight/kiosk/timetable ] || /etc/preflight/kiosk/hours.sh report
-          "$0" is-started 2>/dev/null && exit
+          [ -x "$0" ] && "$0" is-started && exit
           ! systemctl -q is-active display-manager ||
             echo "preflight-warning: desktop_will_close: the desktop will close, with any unsaved work: 'state: absent' brings it back" >&2
           echo "the kiosk will take over the screen"
           exit 1
         - *control
-
-  # Before the first apply, a check finds no script to ask.
-  - name: Look for other automatic sign-ins
-    _check_ahead: true
-    when: *present
-    read_only: true
-    shell: {cmd: sh, args: [-c, '[ ! -e "$0" ] || "$0" warn-of-consoles', *control]}
 
   - name: Look for the output and the resolution
     _check_ahead: true

@@ -56,23 +56,25 @@ list_sign_ins() {
     done
 }
 
-warn_of_consoles() {
-  list_sign_ins | while read -r _ other file; do
-    [ "$other" != "$account" ] || continue
-    echo "preflight-warning: console_signed_in: $other still signs in automatically on a console, so that shell" \
-      "shows whenever the kiosk is stopped: add the task 'file: {dest: $file, ensure: absent}' before this one, and reboot" >&2
-  done
-}
-
 # --- The units that compete for the screen
 
-list_rivals() {
-  echo display-manager.service
-  list_sign_ins | awk -v account="$account" '$2 == account { print $1 }'
+# Set $rivals to these units. Warn of the other accounts' sign-ins.
+find_rivals() {
+  rivals=display-manager.service
+  while read -r getty other file; do
+    if [ "$other" = "$account" ]; then rivals="$rivals $getty"
+    elif [ -n "$other" ]; then
+      echo "preflight-warning: console_signed_in: $other still signs in automatically on a console, so that shell" \
+        "shows whenever the kiosk is stopped: add the task 'file: {dest: $file, ensure: absent}' before this one, and reboot" >&2
+    fi
+  done <<END
+$(list_sign_ins)
+END
 }
 
 stop_rivals() {
-  for rival in $(list_rivals); do
+  find_rivals 2>/dev/null # is-started gives the warning
+  for rival in $rivals; do
     mkdir -p "$units/$rival.d"
     printf '[Unit]\nConditionPathExists=!%s\n' $enabled >"$units/$rival.d/preflight-kiosk.conf" || return
     systemctl -q is-active "$rival" || continue
@@ -131,8 +133,9 @@ wait_for_session() {
 }
 
 is_started() {
+  find_rivals
   [ -e $enabled ] && [ -e $no_sysrq ] && systemctl -q is-active $unit && $folder/system.sh is-current || return
-  for rival in $(list_rivals); do [ -e "$units/$rival.d/preflight-kiosk.conf" ] || return; done
+  for rival in $rivals; do [ -e "$units/$rival.d/preflight-kiosk.conf" ] || return; done
 }
 
 turn_off_sysrq() {
@@ -209,7 +212,7 @@ case $1 in
   remove) remove ;;
   show-page) show_page ;;
   remove-page) remove_page ;;
-  warn-of-consoles) warn_of_consoles ;;
+  warn-of-consoles) find_rivals ;; # a check by 0.18.0 or earlier would fail without it
   before-session) lock_console ;;
   after-session) ! systemctl list-jobs $unit | grep -qw stop || unlock_console ;; # but not for a restart
   *) die "this script is for preflight/linux-kiosk: use 'systemctl stop|start preflight-kiosk'" ;;

@@ -36,11 +36,13 @@ print_file() {
 }
 
 # On some images, the first boot has linked the target to what it does anyway.
-has_default_reboot_keys() { [ ! -e $reboot_keys ] || readlink $reboot_keys | grep -q '/reboot\.target$'; }
+has_default_reboot_keys() {
+  [ ! -e $reboot_keys ] || case $(readlink $reboot_keys) in */reboot.target) ;; *) false ;; esac
+}
 
+# shellcheck disable=SC2086 # the list is split into words on purpose
 is_current() {
-  for file in $files; do print_file "$file" | cmp -s - "$file" || return; done
-  ! has_default_reboot_keys
+  [ "$(for file in $files; do print_file "$file"; done)" = "$(cat $files 2>&1)" ] && ! has_default_reboot_keys
 }
 
 # Do now what a boot would do: begin with the values from before the kiosk, and read everybody's
