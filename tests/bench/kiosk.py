@@ -2,6 +2,7 @@
 
 Run ``python -m tests.bench.kiosk [OLD]`` as root, where OLD is a version or a checkout. Each
 release gets a fresh Debian 13 lab. ``docs/internals/performance.md`` explains the counts.
+``--installed NEW OLD`` takes virtual environments instead, and counts only the two applies.
 """
 
 from __future__ import annotations
@@ -183,8 +184,8 @@ class Bench:
         return shown - began, without_page
 
 
-def preflight(arguments: str) -> list[str]:
-    return [sys.executable, "-c", PREFLIGHT, *arguments.split()]
+def preflight(arguments: str, python: str = sys.executable) -> list[str]:
+    return [python, "-c", PREFLIGHT, *arguments.split()]
 
 
 @contextmanager
@@ -222,12 +223,25 @@ def count_rsync(bench: Bench, rsync: str) -> None:
     count_update(bench, ["sh", "-c", f"{upload} && {ssh} 127.0.0.1 sudo pgrep -x labwc"])
 
 
+def count_installed(environment: Path) -> None:
+    with open_bench(ROOT) as bench:
+        print(environment)
+        del bench.env["PYTHONPATH"]
+        python = str(environment.absolute() / "bin/python")
+        count_update(bench, preflight("apply site.yml --soak 0", python))
+
+
 def main() -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("old", nargs="*", type=Path)
     parser.add_argument("--only-edit", action="store_true", help="measure only the edited word")
+    parser.add_argument("--installed", nargs="+", type=Path, metavar="VENV")
     options = parser.parse_args()
+    if options.installed:
+        for environment in options.installed:
+            count_installed(environment)
+        return
     for checkout in (ROOT, *options.old):
         with open_bench(checkout) as bench:
             print(checkout)
