@@ -34,7 +34,8 @@ from __future__ import annotations
 import asyncio
 import shlex
 import time
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Generator, Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -42,7 +43,7 @@ import msgspec
 from msgspec import Meta
 
 from preflight.errors import ModuleError, PreflightError, Reason, TargetError
-from preflight.events import Change
+from preflight.events import Change, TaskOutput
 from preflight.interfaces.effects import READS_EVERYTHING, Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import REBOOT_SUBJECT
@@ -67,6 +68,8 @@ NOTIFIERS = tuple(
 _Seconds = Annotated[int, Meta(ge=1, description="a positive number of seconds")]
 RebootTimeout = Duration | _Seconds
 _DONE = "done"
+_NOT_RESTARTED = "the target has not restarted"
+_SIGN_OF_LIFE_S = 15.0  # the console calls a task silent after 30 s
 _PROBE_S = 20.0  # timeout for one probe of a machine that is shutting down or booting
 _CONNECTION_ERRORS = (Reason.UNKNOWN_OUTCOME, Reason.TARGET_UNREACHABLE, Reason.TARGET_ERROR)
 """Connection errors that are expected once the reboot has been requested."""
@@ -195,7 +198,7 @@ class RebootModule:
             raise TargetError(error_summary(result))
 
         await wait_for_boot(
-            read, lambda boot: boot != before, params, start=start, poll_s=self._poll_s
+            read, lambda boot: boot != before, params, ctx=ctx, start=start, poll_s=self._poll_s
         )
         return ApplyResult(
             message=f"rebooted in {time.monotonic() - start:.0f} s", needs_restart=False
@@ -263,32 +266,58 @@ async def wait_for_boot(
     is_new: Callable[[str], bool],
     params: RebootParams,
     *,
+    ctx: TaskContext,
     start: float,
     poll_s: float,
     probe_s: float = _PROBE_S,
 ) -> None:
     """Poll ``read`` until it returns a new boot identifier, or raise with ``Reason.TIMEOUT``.
 
-    Connection errors are ignored, because the target is shutting down or booting.
+    Connection errors are ignored, because the target is shutting down or booting. The progress has
+    no elapsed times, so that ``exec`` can group the machines by their output.
     """
-    deadline, last_error = start + params.timeout_s, "no response"
-    while (remaining := deadline - time.monotonic()) > 0:
-        try:
-            async with asyncio.timeout(min(remaining, probe_s)):
-                if is_new(await read()):
-                    return
-            last_error = "the target has not restarted"
-        except PreflightError as exc:
-            if exc.reason not in _CONNECTION_ERRORS:
-                raise
-            last_error = exc.message
-        except TimeoutError:
-            if remaining >= probe_s:  # a probe cut short by the deadline proves nothing
-                last_error = "no response"
-            probe_s *= 1.5  # a login on a slow machine may need more than one probe's time
-        await asyncio.sleep(min(poll_s, max(0.0, deadline - time.monotonic())))
     timeout = params.timeout if isinstance(params.timeout, str) else f"{params.timeout} s"
+    deadline, last_error, was_down = start + params.timeout_s, "no response", False
+    ctx.report_progress(f"shutting down: waiting up to {timeout} for the reboot")
+    with _showing_life(ctx):
+        while (remaining := deadline - time.monotonic()) > 0:
+            try:
+                async with asyncio.timeout(min(remaining, probe_s)):
+                    if is_new(await read()):
+                        ctx.report_progress("rebooted, and back")
+                        return
+                last_error = _NOT_RESTARTED
+            except PreflightError as exc:
+                if exc.reason not in _CONNECTION_ERRORS:
+                    raise
+                last_error = exc.message
+            except TimeoutError:
+                if remaining < probe_s:  # a probe cut short by the deadline proves nothing
+                    break
+                last_error = "no response"
+                probe_s *= 1.5  # a login on a slow machine may need more than one probe's time
+            if last_error != _NOT_RESTARTED and not was_down:
+                was_down = True
+                ctx.report_progress(f"down or starting: waiting up to {timeout} in all")
+            await asyncio.sleep(min(poll_s, max(0.0, deadline - time.monotonic())))
     raise ModuleError(f"the reboot did not complete within {timeout}: {last_error}", Reason.TIMEOUT)
+
+
+@contextmanager
+def _showing_life(ctx: TaskContext) -> Generator[None]:
+    """Emit output without lines now and then, so that the wait is not shown as a silent task."""
+
+    def beat() -> None:
+        nonlocal timer
+        ctx.emit(TaskOutput(target=ctx.target.name, task=ctx.task, lines=[]))
+        timer = loop.call_later(_SIGN_OF_LIFE_S, beat)
+
+    loop = asyncio.get_running_loop()
+    timer = loop.call_later(_SIGN_OF_LIFE_S, beat)
+    try:
+        yield
+    finally:
+        timer.cancel()
 
 
 def _own_boot_id() -> str:

@@ -86,7 +86,7 @@ class WindowsReboot:
             return abs((datetime.fromisoformat(boot) - before).total_seconds()) > _DRIFT_S
 
         await wait_for_boot(
-            read, is_new, params, start=start, poll_s=self._poll_s, probe_s=_PROBE_S
+            read, is_new, params, ctx=ctx, start=start, poll_s=self._poll_s, probe_s=_PROBE_S
         )
         return ApplyResult(
             message=f"rebooted in {time.monotonic() - start:.0f} s", needs_restart=False

@@ -11,9 +11,11 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from msgspec.structs import replace
 
 from preflight.control import RunControl
 from preflight.errors import ModuleError, PreflightError, Reason, TargetError, TargetUnreachable
+from preflight.events import TaskOutput
 from preflight.events.bus import Bus
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
@@ -223,6 +225,26 @@ async def test_tolerates_connection_loss(machine: StubMachine) -> None:
     assert target.probes == 4
 
 
+async def test_reports_each_stage_once_and_shows_life_between(machine, monkeypatch):
+    monkeypatch.setattr("preflight.modules.reboot._SIGN_OF_LIFE_S", 0.005)
+    target, lines, events = HookedTarget(), [], []
+    target.on_probe = lambda number: fail(TargetUnreachable("refused")) if number < 4 else None
+    bus = Bus("test")
+    bus.add_sink(events.append)
+    async with context(target) as ctx:
+        ctx = replace(ctx, output=lambda _stream, text: lines.append(text), emit=bus.emit)
+        await module(machine).apply({"condition": "always"}, ctx)
+    assert lines == [
+        "shutting down: waiting up to 5m for the reboot",
+        "down or starting: waiting up to 5m in all",
+        "rebooted, and back",
+    ]
+    count = len(events)
+    assert sum(isinstance(event, TaskOutput) and not event.lines for event in events) > 1
+    await asyncio.sleep(0.02)
+    assert len(events) == count
+
+
 async def test_login_slower_than_one_probe_succeeds_eventually():
     seen = []
 
@@ -231,7 +253,8 @@ async def test_login_slower_than_one_probe_succeeds_eventually():
         return seen[-1]
 
     timing = {"start": time.monotonic(), "poll_s": 0, "probe_s": 0.02}
-    await wait_for_boot(slow_read, "old".__ne__, RebootParams(timeout=30), **timing)
+    async with context(HookedTarget()) as ctx:
+        await wait_for_boot(slow_read, "old".__ne__, RebootParams(timeout=30), ctx=ctx, **timing)
     assert seen == ["new"]
 
 
