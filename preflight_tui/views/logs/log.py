@@ -223,6 +223,11 @@ def _without_quote(event: TaskFinished, output: TaskOutput) -> str:
     return parts.ending if parts and parts.ending and parts.cause in nearby else event.error
 
 
+def _is_repeated(error: Diagnostic, end: TargetFinished) -> bool:
+    """Return whether a target's result only repeats the error right above it."""
+    return error.target == end.target and error.summary == end.message
+
+
 class Record(Protocol):
     """Random access to the bytes of a run record."""
 
@@ -456,6 +461,10 @@ class LogReader:
             _, before = self._decode(event - 1)
             if isinstance(before, TaskOutput) and before.target == decoded.target:
                 decoded = replace(decoded, error=_without_quote(decoded, before))
+        elif isinstance(decoded, TargetFinished) and decoded.warning and event:
+            _, before = self._decode(event - 1)
+            if isinstance(before, Diagnostic) and _is_repeated(before, decoded):
+                return [LogRow(decoded.ts, "result", decoded.status)]
         return [] if decoded is None else self.rows_of(event_for_console(decoded, line))
 
     def _decode(self, event: int) -> tuple[bytes, AnyEvent | None]:

@@ -10,8 +10,11 @@ from preflight.events import (
     AnyEvent,
     CancelRequested,
     Change,
+    Counts,
+    Diagnostic,
     ItemFinished,
     Line,
+    TargetFinished,
     TargetOpCancelled,
     TaskFinished,
     TaskOutput,
@@ -210,3 +213,19 @@ def test_log_and_cancel_steps_describe_survivors_identically(
     for each in (started, requested, event):
         store.update(each)
     assert store.cancels.rows["web", "t1"].steps[-1].text.endswith(end)
+
+
+@pytest.mark.parametrize(
+    ("error", "result"), [("pull first", "failed"), ("x", "failed pull first")]
+)
+def test_a_refusal_is_not_repeated_as_the_result(error: str, result: str) -> None:
+    record, store = MemoryRecord(), Store(EngineClock())
+    end = {"status": "failed", "counts": Counts(), "elapsed_ms": 1.0, "warning": "newer_commit"}
+    for event in (
+        Diagnostic(target="web", level="error", code="newer_commit", summary=error),
+        TargetFinished(target="web", message="pull first", **end),  # pyright: ignore
+    ):
+        record.add(line := encode(event).rstrip(b"\n"))
+        store.feed(line)
+    reader = LogReader(record, store.log(("web", "")))
+    assert [reader.row(line).text for line in range(len(reader))] == [error, result]
