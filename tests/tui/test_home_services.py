@@ -174,3 +174,39 @@ def test_a_machine_that_has_turned_out_to_be_windows_has_no_services():
     names = [linux.host.name, other.host.name]
     home.reports = {"site.yml": Report(services={name: [Service("a")] for name in names})}
     assert services.services_on(home, names) == {Service("a"): [linux.host.name]}
+
+
+@pytest.mark.tier("full", has_app=True)
+@pytest.mark.parametrize("has_app", [False, True])
+async def test_a_restart_asks_for_apps_only_if_a_playbook_has_one(has_app):
+    hosts = [{"name": "b", "address": "127.0.0.1"}]
+    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    if has_app:
+        app_task = "  - {uses: preflight/linux-kiosk, with: {url: 'http://127.0.0.1'}}\n"
+        Path("site.yml").write_text(PLAYBOOK + app_task)
+    commands = []
+
+    async def run_command(argv, *_args, **_options):
+        commands.append(argv[0])
+        return ChildExit(0, "")
+
+    async with open_app(app := ConsoleApp(), (80, 24)) as ui:
+        app.jobs.run_command = run_command
+        await app.home.validated()
+        assert [report.errors for report in app.home.reports.values()] == [[]]
+        await ui.press("m", "r")
+        await ui.sees("player.service")
+        assert commands == ["facts"] * has_app
+        if not has_app:
+            await ui.press("y")
+            await ui.until(lambda: commands == ["exec"])
+
+
+async def test_the_verdict_says_the_problem():
+    hosts = [{"name": name, "transport": "local"} for name in "ab"]
+    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    check = {"name": "Guide", "shell": {"script": "echo '[b]no sensor' >&2; exit 1"}}
+    Path("site.yml").write_text(json.dumps({"tasks": [{"debug": {"msg": "x"}}], "health": [check]}))
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await ui.press("a", "m", "h")
+        await ui.sees("a: Guide: ", "[b]no sensor", "Also not healthy: b.")

@@ -42,7 +42,7 @@ async def announce_change(
     """
     if not any(statuses.get(task.key) == "changed" and not _is_one_off(task) for task in tasks):
         return
-    if not (target.account.has_launcher or any(map(_installs_launcher, tasks))):
+    if not (target.account.has_launcher or any(map(installs_launcher, tasks))):
         return
     line = f"{uuid.uuid4()}\n"
     with suppress(PreflightError, TimeoutError):
@@ -58,5 +58,6 @@ def _is_one_off(task: TaskSpec) -> bool:
     return task.id in (SH_COMMAND_ID, POWERSHELL_COMMAND_ID)
 
 
-def _installs_launcher(task: TaskSpec) -> bool:
+def installs_launcher(task: TaskSpec) -> bool:
+    """Return whether a task is a step of the launcher, which every app needs."""
     return any(action.ref in _LAUNCHER_ACTIONS for action in task.actions)

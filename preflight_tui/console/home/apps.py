@@ -1,8 +1,8 @@
 """List, restart, stop and start the targets' apps, and open their logs.
 
-Each job first asks the targets which apps they have. A change is an ordinary ``exec`` of
-``preflight-app``, so it is recorded as a run. The lists for a restart and for a log also have the
-targets' :mod:`.services`.
+Each job first asks the targets which apps they have, except for a restart where there are only
+services. A change is an ordinary ``exec`` of ``preflight-app``, so it is recorded as a run. The
+lists for a restart and for a log also have the targets' :mod:`.services`.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.home.background_exec import exec_as_root
 from preflight_tui.console.home.health import doubt_health, run_health_checks
 from preflight_tui.console.home.job_keys import JobsDialog
-from preflight_tui.console.home.launch import cautions, describe_targets, scope_line
+from preflight_tui.console.home.launch import among_targets, cautions, describe_targets, scope_line
 from preflight_tui.console.home.log_viewer import JournalViewer, LiveLogViewer
 from preflight_tui.console.home.services import confirm_restart, services_on
 from preflight_tui.console.home.session import Session
@@ -105,11 +105,32 @@ def control_app(verb: Verb, home: Session, names: Sequence[str]) -> None:
             kind = "app or service" if services else "app"
             _pick(home, f"{verb.capitalize()} which {kind}?", options)
 
-    if verb == "restart":
+    def ask_if_needed() -> None:
+        if not _has_only_services(home, names):
+            _after_asking(home, names, choose)
+        elif has_waited:
+            open_unasked(home.app, choose)
+        else:
+            choose()
+
+    if verb != "restart":
+        _after_asking(home, names, choose)
+    elif _apps_on(home, names):
         home.validate_playbooks()  # while the targets are asked
         _after_asking(home, names, partial(home.when_validated, choose))
     else:
-        _after_asking(home, names, choose)
+        has_waited = False
+        home.when_validated(ask_if_needed)  # calls it at once if the reports are current
+        has_waited = True
+
+
+def _has_only_services(home: Session, names: Sequence[str]) -> bool:
+    """Return whether the playbooks give the targets a service, and certainly no app."""
+    may_have_apps = any(
+        report.errors or (report.has_apps and among_targets(home, path, names))
+        for path, report in home.reports.items()
+    )
+    return not may_have_apps and bool(services_on(home, names))
 
 
 def _confirm(home: Session, verb: Verb, app: str, names: list[str], asked: Sequence[str]) -> None:

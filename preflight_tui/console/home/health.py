@@ -8,6 +8,7 @@ from preflight.errors import EXIT_FAILED
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.home.launch import among_targets, describe_targets, variable_flags
 from preflight_tui.console.home.session import Session
+from preflight_tui.views.text.sanitize import one_line
 
 _JOB = "health"
 
@@ -61,8 +62,25 @@ async def _check(home: Session, playbooks: dict[str, list[str]]) -> None:
             return
         all_passed &= result.code == 0
     await home.reload(force=False)
-    subject = describe_targets(sorted({name for names in playbooks.values() for name in names}))
+    checked = sorted({name for names in playbooks.values() for name in names})
+    subject = describe_targets(checked)
     if all_passed:
         home.app.notify(f"No health check failed on {subject}.")
     else:
-        home.app.notify(f"Checked {subject}: the list shows what is wrong.", severity="warning")
+        verdict = _describe_problems(home, checked) or f"The health checks failed on {subject}."
+        home.app.notify(verdict, severity="warning")
+
+
+def _describe_problems(home: Session, names: Sequence[str]) -> str:
+    """Say what is wrong with the first target, and name the others that have not passed."""
+    problems = {
+        status.host.name: health.reason
+        for status in home.statuses(names)
+        for health in status.verdicts
+        if health.verdict in ("unhealthy", "unknown")
+    }
+    if not problems:
+        return ""
+    first, *others = problems
+    more = f"\nAlso not healthy: {join_names(others)}." if others else ""
+    return one_line(f"{first}: {problems[first]}") + more

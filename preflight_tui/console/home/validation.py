@@ -53,6 +53,7 @@ class Report(msgspec.Struct, kw_only=True):
     targets: list[str] | None = None
     rollout: RolloutOptions = RolloutOptions()
     has_health: bool = False
+    has_apps: bool = False
     services: dict[str, list[Service]] = {}
     """The watched services, by target."""
     tasks: list[str] = []
@@ -86,6 +87,7 @@ def _report(playbook: Path, variables: list[str], executable_location: Path) -> 
     # Only the child process needs these slow imports.
     from preflight.engine.preparation import try_prepare
     from preflight.engine.validation import all_errors, all_warnings
+    from preflight.launchers.last_change import installs_launcher
     from preflight.plan.watched_services import watched_services
     from preflight.plugins.discovery import PluginSearch
     from preflight.request import Request
@@ -117,6 +119,7 @@ def _report(playbook: Path, variables: list[str], executable_location: Path) -> 
             targets=[plan.host.name for plan in prepared.plans] if has_targets else None,
             rollout=prepared.playbook.rollout,
             has_health=prepared.has_health,
+            has_apps=any(map(installs_launcher, prepared.playbook.tasks)),
             services=services,
             tasks=tasks,
             steps=steps,
