@@ -176,3 +176,19 @@ async def test_a_refresh_stores_no_secret_and_keeps_the_other_facts(tmp_path, pa
         (each.own_facts["kept"], set(each.own_fact_times)) == ("old", {"url", "api_token"})
         for each in read_last_seen(tmp_path).values()
     )
+
+
+async def test_sorting_reads_unknown_values_and_the_cursor_stays_on_top():
+    hosts = [{"name": name, "transport": "local"} for name in ("alpha", "beta", "gamma")]
+    last_seen_path(Path.cwd()).parent.mkdir(parents=True)
+    known = {"alpha": {"facts": {"disks": [disk("/", 0, 91)]}}}
+    last_seen_path(Path.cwd()).write_text(json.dumps(known))
+    hosts.append({"name": "away", "transport": "local", "out_of_service": "repair"})
+    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        home = ui.app.home
+        await ui.press("down", "down", "s", *"disk", "enter")
+        assert (ui.app.screen.selected, home.live.names) == ("alpha", {"beta", "gamma"})
+        await ui.press("enter", "escape")
+        await ui.until(lambda: home.listed_targets()[2].host.name == "alpha")
+        assert ui.app.screen.selected == home.listed_targets()[0].host.name

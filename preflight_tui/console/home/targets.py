@@ -148,7 +148,8 @@ class TargetsScreen(HomeScreen):
 
     def on_list_pane_opened(self, message: ListPane.Opened) -> None:
         """Show the selected target's variables, facts and history, or one of its runs."""
-        self._choose()
+        if self.home.choices.columns.order not in self.home.choices.columns.facts:
+            self._choose()  # after a sort by a fact, a mere look leaves the cursor on top
         if message.pane is not self.list_pane:
             self._open_run(message.line)
         elif (status := self._listed.get(self.selected)) is not None:
@@ -263,16 +264,22 @@ class TargetsScreen(HomeScreen):
         pick_columns(self.home, self._show_columns)
 
     def _show_columns(self, columns: Columns) -> None:
+        """Show the choice, and refresh the listed machines that lack one of its values."""
         home = self.home
         added = set(columns.facts).difference(home.choices.columns.facts)
+        wanted = added | {columns.order}.intersection(columns.facts)
         home.choices.columns = columns
         home.keep_columns(columns)
+        listed = home.listed_targets()
+        unread = [each.host.name for each in listed if not wanted <= known_values(each).keys()]
+        unread = home.in_service(unread, is_picked=False)
         if added and home.live.names:
             home.live.hurry(home.live.names)
-        elif added:
-            is_known = any(added <= known_values(each).keys() for each in home.overview.targets)
-            state = "These are the last known values; " if is_known else "No value is known yet; "
-            home.app.toast([(state, ""), key_hint(home.app, "home.refresh", "reads them.")])
+        elif added and len(unread) < len(home.in_service([*self._listed], is_picked=False)):
+            hint = key_hint(home.app, "home.refresh", "reads them.")
+            home.app.toast([("These are the last known values; ", ""), hint])
+        if unread:
+            home.live.refresh(unread)
         self.show()
 
     async def action_edit(self) -> None:
