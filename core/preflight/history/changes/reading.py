@@ -38,6 +38,12 @@ from preflight.project.playbook.program_names import program_of
 from preflight.records.run_folders import PastRun, RecordReader
 
 _MAX_PATHS = 50  # for each verb of a summary
+_SERVICE_VERBS = {  # by the state that a change has led to
+    "restarted": "restart",
+    "reloaded": "reload",
+    "active": "start",
+    "inactive": "stop",
+}
 # The first fields of the lines that matter, each with a text that such a line must contain.
 _RELEVANT = {
     b'{"type":"task_started"': b'"phase":"apply"',
@@ -158,9 +164,18 @@ def _is_command(started: RunStarted) -> bool:
 def _describe_command(task: _Task) -> ChangedTask:
     """The task's name is the command line or a module. In old records, its key is made from it."""
     described = describe_command(program_of(task.name), task.outcome or "interrupted")
+    if task.module == "service" and task.changes:
+        described = described._replace(name=_name_service_change(task.changes))
     if task.module not in COMMAND_MODULES and (paths := _summarize(task.changes)):
         return described._replace(summary=f"{described.summary}; {paths}")
     return described
+
+
+def _name_service_change(changes: Sequence[Change]) -> str:
+    """Return a text such as "restart player". A narrow list has no room for the summary."""
+    change = next((each for each in changes if each.attribute == "state"), changes[0])
+    unit = change.path.removesuffix(f" ({change.attribute})")
+    return f"{_SERVICE_VERBS.get(change.after or '', 'service')} {unit}"
 
 
 def _outermost(key: str, actions: Sequence[PlannedAction]) -> PlannedAction | None:

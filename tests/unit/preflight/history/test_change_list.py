@@ -89,6 +89,22 @@ def test_a_command_keeps_only_its_program(tmp_path, line, summary):
     assert b"hunter2" not in database_path(tmp_path).read_bytes()
 
 
+@pytest.mark.parametrize(
+    ("attribute", "after", "name"),
+    [
+        ("state", "restarted", "restart player"),
+        ("state", "active", "start player"),
+        ("startup", "enabled", "service player"),
+    ],
+)
+def test_a_one_off_change_of_a_service_is_named_after_it(tmp_path, attribute, after, name):
+    task = changed(Change.of("player", attribute, before="other", after=after), name="service")
+    path = "/site/.preflight/commands/1.yml"
+    record(tmp_path, "one", replace(task, module="service"), END, path=path)
+    (row,) = listed(tmp_path)
+    assert row.task.name == name
+
+
 def test_a_kiosk_is_one_entry_that_names_its_inputs(tmp_path):
     action = PlannedAction(key="kiosk", name="Show the page", uses="preflight/linux-kiosk")
     page = Change(path="/etc/preflight/browser.sh", before="url=old\n", after="url=new\n")
