@@ -191,6 +191,17 @@ async def test_home_leaves_closed_machines_alone_and_says_that_edited_checks_wai
 
 
 @pytest.mark.tier("full")
+async def test_home_does_not_call_a_machine_out_of_service_closed():
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        await ui.press("r")
+        await ui.sees("LIVE", "2 healthy")
+        edit("preflight.yml", "name: beta", "name: beta, out_of_service: repair")
+        await ui.press("ctrl+r")
+        await ui.sees("LIVE", "1 out of service")
+        assert "closed" not in ui.text
+
+
+@pytest.mark.tier("full")
 async def test_home_takes_a_machine_with_unreadable_hours_as_open():
     edit("preflight.yml", "inventory:", CLOSED.replace("[]", "9-5"))
     async with open_app(ConsoleApp(), (120, 35)) as ui:

@@ -114,7 +114,8 @@ class Live:
             return Item([hint(f"{age} old: {remedy}", "warning")], 1)
         total = len(home.overview.targets)
         part = f" on {len(self.names)} of {total}" if len(self.names) < total else ""
-        if closed := sum(not self.is_open(each) for each in home.statuses([*self.names])):
+        in_service = (each for each in home.statuses([*self.names]) if not each.host.out_of_service)
+        if closed := sum(not self.is_open(each) for each in in_service):
             part += f", {closed} closed"
         return Item([(f" LIVE{part} ", "hit-now")], 1)
 
