@@ -111,7 +111,7 @@ def _print_changes(project: Path, lists: ChangeLists, args: Namespace) -> None:
             "journals have no paths, so the search could not be applied to their entries: "
             "all of them are listed"
         )
-    if not args.refresh and (unread := lists.count_unread(rows)):
+    if not args.refresh and (unread := len(lists.unread(rows))):
         applies_text = "1 apply" if unread == 1 else f"{unread} applies"
         print_error(f"the tasks of {applies_text} from elsewhere are missing: add --refresh")
 

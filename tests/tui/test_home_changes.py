@@ -133,3 +133,39 @@ async def test_a_key_reads_the_journals_and_a_machine_that_is_off_opens_no_dialo
         assert ui.app.home.is_visible  # no dialog
         await ui.press("colon", *"report", "enter")
         await ui.sees("lobby: the journal is complete since")
+
+
+def store_bens_apply(project, machine):
+    change = {"user": "ben", "at": timestamp(), "playbook": "site.yml", "run_id": "theirs"}
+    last_seen_path(project).parent.mkdir(parents=True)
+    sighting = {"last_change": {**change, "commit": "40d25ce"}}
+    last_seen_path(project).write_text(json.dumps({machine: sighting}))
+
+
+async def test_only_a_colleagues_row_says_which_keys_show_more(tmp_path):
+    store_days(tmp_path, 1)
+    store_bens_apply(tmp_path, "hall")
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await ui.press("6")
+        await ui.sees("Press r to read this apply's tasks", "r read journals")
+        await ui.press("down")
+        await ui.sees("site by ana")
+        assert "Press r" not in ui.text
+        await ui.press("up", "d")
+        await ui.sees("to see its commit", "ask ben", "theirs")
+
+
+async def test_the_journal_of_a_machine_out_of_service_is_read_once_it_is_selected(tmp_path):
+    hosts = [{"name": name, "transport": "local"} for name in ("hall", "lobby")]
+    hosts[0]["out_of_service"] = "repair"
+    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    store_bens_apply(tmp_path, "hall")
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await ui.press("4", "6")
+        await ui.sees("hall is out of service", "press 6, then r")
+        assert "read journals" not in ui.text
+        await ui.press("1", "slash", *"hall", "enter", "6")
+        await ui.sees("Changes on hall", "Press r to read")
+        await ui.press("r")
+        await ui.sees("The journals were read")
+        await ui.until(lambda: "Press r" not in ui.text)

@@ -7,6 +7,7 @@ in a thread, and reads more of them when the cursor reaches the end of the list.
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 from typing import ClassVar, NamedTuple
@@ -15,7 +16,7 @@ from preflight.errors import EXIT_FAILED, ConfigError
 from preflight.history.changes.rows import Apply
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.home.commits import CommitDialog, describe_commit, look_up_subjects
-from preflight_tui.console.keys.table import Key, bindings, by_id
+from preflight_tui.console.keys.table import Key, bindings, by_id, key_name
 from preflight_tui.console.screens.dialogs import Report, where_reports_are
 from preflight_tui.views.changes.entries import Entry, group_changes
 from preflight_tui.views.changes.entry_table import EntryTable, entry_details
@@ -47,6 +48,7 @@ class Listing(NamedTuple):
     notes: list[str]
     has_more: bool = False
     foreign: frozenset[Apply] = frozenset()  # only a journal lists them
+    unread: Mapping[Apply, set[str]] = {}  # the machines whose journals may have an apply's tasks
 
 
 def read_listing(project: Path, question: Question) -> Listing:
@@ -62,10 +64,9 @@ def read_listing(project: Path, question: Question) -> Listing:
         return Listing([], [str(exc)])
     notes = [f"Changes may be missing from this list: {each}" for each in lists.problems]
     notes += [search_note[0].upper() + search_note[1:]] if search_note else []
-    if lists.count_unread(rows):
-        notes.append("The tasks of some applies from elsewhere are missing: read the journals.")
     has_more = len({row.apply for row in rows}) >= question.run_count
-    return Listing(group_changes(rows), notes, has_more, frozenset(lists.journal_applies))
+    foreign = frozenset(lists.journal_applies)
+    return Listing(group_changes(rows), notes, has_more, foreign, lists.unread(rows))
 
 
 class ChangesScreen(HomeScreen):
@@ -96,6 +97,8 @@ class ChangesScreen(HomeScreen):
         hints = super().hints()
         if not any(entry.apply.commit for entry in self._entries.values()):
             hints[:2] = [hints[0]._replace(hint="diff")]
+        if self._listing and any(map(self._would_read, self._listing.unread.values())):
+            hints.insert(0, by_id("home.journals")._replace(hint="read journals", rank=1))
         if not choices.changes_machines:
             return hints
         other = self._names(choices.changes_machines) if choices.changes_of_fleet else ""
@@ -179,8 +182,38 @@ class ChangesScreen(HomeScreen):
             # Only the first note comes before the details, so that many cannot hide them.
             zone = self.home.app.options.zone
             lines[1:1] = entry_details(entry, zone, self._subjects, is_kept=is_kept)
+            if advice := self._how_to_read(entry):
+                lines.insert(0, [(advice, "warning")])
         self.detail.frame(title)
         self.detail.show(lines)
+
+    def _key(self, key_id: str) -> str:
+        return key_name(key_id, self.home.app.key_overrides)
+
+    def _would_read(self, machines: set[str]) -> bool:
+        """Return whether the key reads one of these journals.
+
+        A machine that is out of service is contacted only if it has been selected.
+        """
+        hosts = (host for host in self.home.overview.project.hosts if host.name in machines)
+        return any(not host.out_of_service or host.name in self._asked.machines for host in hosts)
+
+    def _how_to_read(self, entry: Entry) -> str:
+        """Say how to get the tasks of an entry, if a journal that was not read may have them."""
+        if self._listing is None or not (unread := self._listing.unread.get(entry.apply)):
+            return ""
+        hosts = self.home.overview.project.hosts
+        machines = unread.intersection(entry.machines, (host.name for host in hosts))
+        if not machines:
+            return ""
+        read = self._key("home.journals")
+        if self._would_read(machines):
+            return f"Press {read} to read this apply's tasks from the machines' journals."
+        first = plain(min(machines))
+        return (
+            f"{first} is out of service, so its journal was not read. To read it, select {first} "
+            f"in the machine list, and press {self._key('home.changes')}, then {read}."
+        )
 
     def on_list_pane_selected(self) -> None:
         """Read older runs once the cursor is on the last row."""
@@ -227,11 +260,18 @@ class ChangesScreen(HomeScreen):
     def _open_diff(self, entry: Entry) -> None:
         folder = self._record_of(entry.apply)
         if entry.outcome == "unknown" or self._is_foreign(entry.apply):
-            self.notify("That apply was run from elsewhere, so its record is not here.")
+            self.notify(self._instead_of_diff(entry.apply))
         elif folder is None or not folder.exists():
             self.notify("The record of that run is no longer kept, so it cannot be opened.")
         else:
             self.home.app.show_diff(folder, entry.machines[0], entry.task)
+
+    def _instead_of_diff(self, apply: Apply) -> str:
+        text = "That apply was run from elsewhere, so its diff is not here."
+        if apply.commit:
+            text += f" Press {self._key('nav.open')} to see its commit."
+        user, run_id = plain(apply.user) or "whoever ran it", plain(apply.run_id)
+        return f"{text} For the diff, ask {user} to run: preflight replay {run_id} -v"
 
     def action_changes(self) -> None:
         """Switch between the selected machines and the whole fleet."""

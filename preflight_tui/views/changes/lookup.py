@@ -90,10 +90,13 @@ class ChangeLists:
         newest = set(list(dict.fromkeys(row.apply for row in rows))[:limit])
         return [row for row in rows if row.apply in newest]
 
-    def count_unread(self, rows: Sequence[ChangeRow]) -> int:
-        """Count the applies among ``rows`` whose tasks a refresh of the journals may bring."""
-        stubs = (row for row in rows if row.task is _UNKNOWN_TASKS)
-        return len({row.apply for row in stubs if row.at > self._journals.read_at(row.machine)})
+    def unread(self, rows: Sequence[ChangeRow]) -> dict[Apply, set[str]]:
+        """Return the applies among ``rows`` whose tasks may be in these machines' journals."""
+        machines: dict[Apply, set[str]] = {}
+        for row in rows:
+            if row.task is _UNKNOWN_TASKS and row.at > self._journals.read_at(row.machine):
+                machines.setdefault(row.apply, set()).add(row.machine)
+        return machines
 
     def has_journal_rows(self, rows: Sequence[ChangeRow]) -> bool:
         """Return whether any of ``rows`` is from a journal, and so matches all words."""
