@@ -30,7 +30,6 @@ Warnings are collected during the first two stages and emitted when the run begi
 from __future__ import annotations
 
 import asyncio
-import getpass
 import logging
 import os
 import shutil
@@ -132,6 +131,7 @@ from preflight.secrets.whole_playbook import (
     remember_secrets,
     whole_plans,
 )
+from preflight.system.accounts import user_name
 from preflight.system.atomic import atomic_write
 from preflight.system.open_files import connections_that_fit
 from preflight.validation.late_templates import late_templates
@@ -597,10 +597,10 @@ class Engine:
         if to_ask:
             self._prepared = await with_config_paths(self._prepared, to_ask)
         prepared = self._prepared
-        changes = await change_settings(prepared, self.run_id, _user())
+        changes = await change_settings(prepared, self.run_id, user_name())
         changes = changes and replace(changes, places=prepared.project.places)
         notes = self._complete_notes(self._config.notes, changes)
-        entry = journal_entry(prepared, self.run_id, _user(), changes)
+        entry = journal_entry(prepared, self.run_id, user_name(), changes)
         self._config = replace(
             self._config,
             discovery=prepared.discovery,
@@ -754,7 +754,7 @@ class Engine:
             rollout=self._waves.rollout,
             halts=self._halts,
             rollout_of_apply=self._waves.rollout_of_apply,
-            started_by="@".join(filter(None, [_user(), socket.gethostname()])),
+            started_by="@".join(filter(None, [user_name(), socket.gethostname()])),
             checkout=changes.checkout if changes else Checkout(),
             halted_at=self._waves.halted_at if request.dry_run else [],
             sources=task_sources(prepared.playbook),
@@ -794,14 +794,6 @@ class Engine:
             )
             warning.is_advisory = True
             self.bus.emit(warning_event(warning))
-
-
-def _user() -> str:
-    """Return the account that started the run. In a container it may have no name."""
-    try:
-        return getpass.getuser()
-    except (KeyError, OSError):
-        return ""
 
 
 def _has_private_params(playbook: Playbook) -> bool:

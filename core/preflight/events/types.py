@@ -428,13 +428,18 @@ class LastChange(msgspec.Struct, frozen=True, kw_only=True):
 class NewerCommit(msgspec.Struct, frozen=True, kw_only=True):
     """A commit that ``user`` has applied to a target, and that the run's checkout lacks.
 
-    ``committed_at`` is in Unix time.
+    ``committed_at`` is in Unix time. ``branch``, ``authorship`` and ``twins`` identify the commit
+    even after a rebase. ``authorship`` is empty unless a colleague has applied the commit.
     """
 
     commit: str = ""
     committed_at: int = 0
     user: str = ""
     playbook: str = ""
+    run_id: str = ""
+    branch: str = ""
+    authorship: str = ""
+    twins: int = 0
 
 
 class Violation(msgspec.Struct, frozen=True, kw_only=True):

@@ -34,6 +34,7 @@ from preflight.notes.storage import (
 )
 from preflight.project.checkout import Checkout, find_edit
 from preflight.project.inventory.hosts import Place
+from preflight.system.accounts import user_name
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import OwnCommitWarning
@@ -86,9 +87,12 @@ class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
         return bool(self.commit) and self.commit == other.commit
 
     def is_by_same_person(self, other: ChangeNote) -> bool:
+        return self.is_by(other.user, other.owner)
+
+    def is_by(self, user: str, owner: str) -> bool:
         """Compare the user names, and also the Git addresses if both are known."""
-        are_owners_known = bool(self.owner and other.owner)
-        return self.user == other.user and (self.owner == other.owner or not are_owners_known)
+        are_owners_known = bool(self.owner and owner)
+        return self.user == user and (self.owner == owner or not are_owners_known)
 
     def summary(self) -> LastChange:
         return LastChange(
@@ -336,11 +340,24 @@ def last_change(account: Account) -> LastChange | None:
 
 
 def newer_commit(account: Account, project: str, checkout: Checkout) -> NewerCommit | None:
-    """Return a target's newest commit of ``project`` that ``checkout`` is behind."""
-    if (note := _newest_lacking(_comparable_notes(account, project, checkout), checkout)) is None:
+    """Return a target's newest commit of ``project`` that is missing from ``checkout``.
+
+    As in :func:`_warning`, a colleague's commit counts whatever its date.
+    """
+    notes, user = _comparable_notes(account, project, checkout), user_name()
+    colleagues = [note for note in notes if not note.is_by(user, checkout.owner)]
+    colleagues.sort(key=lambda note: note.at, reverse=True)
+    if (note := _newest_lacking(notes, checkout) or _missed(colleagues, checkout)) is None:
         return None
     return NewerCommit(
-        commit=note.commit, committed_at=note.committed_at, user=note.user, playbook=note.playbook
+        commit=note.commit,
+        committed_at=note.committed_at,
+        user=note.user,
+        playbook=note.playbook,
+        run_id=note.run,
+        branch=note.branch,
+        authorship=note.authorship if note in colleagues else "",
+        twins=note.twins,
     )
 
 

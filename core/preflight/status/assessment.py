@@ -157,7 +157,7 @@ async def assess_against(
         if change and not is_own(change.run_id):
             assessment = _after_colleagues_apply(assessment, change, checkout)
         newer = sighting.newer_commit
-        if newer and checkout().is_behind(newer.commit, newer.committed_at):
+        if newer and _is_still_missing(newer, checkout(), loaded, is_own=is_own(newer.run_id)):
             assessment = _with_newer_commit(assessment, newer)
         assessments[status.host.name] = assessment
     return assessments
@@ -187,6 +187,17 @@ def _after_colleagues_apply(
         return assessment
     kept.append(Uncertainty(Cause.APPLIED_ELSEWHERE, change.playbook, detail=change.user))
     return replace(assessment, uncertainties=sorted(kept, key=lambda each: _RANKS[each.cause]))
+
+
+def _is_still_missing(
+    newer: NewerCommit, checkout: Checkout, playbooks: Sequence[LoadedPlaybook], *, is_own: bool
+) -> bool:
+    """Return whether the ``newer_commit`` guard would stop one of the target's ``playbooks``."""
+    if checkout.is_behind(newer.commit, newer.committed_at):
+        return True
+    if is_own or all(playbook.name != newer.playbook for playbook in playbooks):
+        return False
+    return checkout.has_missed(newer.branch, newer.authorship, newer.twins)
 
 
 def _with_newer_commit(assessment: Assessment, newer: NewerCommit) -> Assessment:

@@ -32,3 +32,13 @@ else:
 
 
 __all__ = ["is_root", "mode_allows", "user_id"]
+
+
+def user_name() -> str:
+    """Return the account that runs this process. In a container it may have no name."""
+    import getpass  # deferred: few commands need it
+
+    try:
+        return getpass.getuser()
+    except (KeyError, OSError):
+        return ""

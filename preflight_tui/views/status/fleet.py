@@ -89,7 +89,7 @@ _OUTDATED_READING = "the task {task!r} needs a check: {detail}"
 MISSED_APPLY = "the apply of {playbook} at {time}"
 _CAUSES = {
     Cause.INVALID: "{playbook} cannot be loaded: {detail}",
-    Cause.NEWER_COMMIT: "{detail}, which is not in this checkout",
+    Cause.NEWER_COMMIT: "{detail}, which is not in this checkout: pull it",
     Cause.DIED: "the run of {playbook} at {time} died",
     Cause.MISSED: f"missed {MISSED_APPLY}",
     Cause.NO_LOGIN: "{detail}",

@@ -463,6 +463,48 @@ def test_a_refresh_of_home_notices_the_newer_commit(team):
     assert {each["configuration"] for each in laptop.json("status")} == {"newer"}
 
 
+def _apply_an_older_commit_from_the_office(team, user):
+    """The laptop has applied its own commit, which is pushed and dated after the office's."""
+    office, laptop, _ = team()
+    laptop.git("pull")
+    missed = office.commit("three")
+    laptop.git("commit", "--allow-empty", "-m", "later")
+    laptop.git("push", "origin", "HEAD:refs/heads/later")
+    laptop.apply()
+    office.user = user
+    office.apply("--ignore-warning", "newer_commit")
+    return laptop, missed
+
+
+@pytest.mark.tier("full", "apply")
+@pytest.mark.parametrize("contact", ["refresh", "apply"])
+def test_status_reports_a_colleagues_unfetched_commit_whatever_its_date(team, contact):
+    laptop, missed = _apply_an_older_commit_from_the_office(team, "anna")
+    if contact == "refresh":
+        laptop.run("facts", "--for-menu")
+    else:
+        assert "newer_commit" in laptop.run("apply", "site.yml", code=1)
+    output = " ".join(laptop.run("status").split())
+    assert "playbooks: 2 newer" in output
+    assert f"anna has applied commit {missed[:7]}, which is not in this checkout: pull it" in output
+    laptop.git("fetch")
+    laptop.git("cherry-pick", missed)  # a copy with another hash is enough
+    laptop.git("branch", "--unset-upstream")
+    assert "newer" not in {each["configuration"] for each in laptop.json("status")}
+
+
+@pytest.mark.tier("full")
+@pytest.mark.parametrize("neighbour", ["own commit", "shallow clone"])
+def test_status_reports_no_commit_that_an_apply_may_replace(team, neighbour):
+    user = getpass.getuser() if neighbour == "own commit" else "anna"
+    laptop, _ = _apply_an_older_commit_from_the_office(team, user)
+    if neighbour == "shallow clone":
+        laptop.write(".git/shallow", laptop.git("rev-parse", "HEAD") + "\n")
+    laptop.run("facts", "--for-menu")
+    assert "newer" not in {each["configuration"] for each in laptop.json("status")}
+    assert "newer_commit" not in laptop.apply()
+
+
 @pytest.mark.tier("full")
 def test_after_a_pull_status_tells_which_machine_has_the_commit(team):
     office, laptop, _ = team()
