@@ -26,17 +26,18 @@ from preflight.interfaces.target import (
     Sink,
     Source,
 )
-from preflight.interfaces.transfers import Part, StagingTarget
+from preflight.interfaces.transfers import Part, StagingTarget, current_meter
 from preflight.project.inventory.hosts import Host
 from preflight.scripting.lines import LiveLines
 from preflight.scripting.posix import hold_back
 from preflight.system.cancellation import wait_at_most
+from preflight.system.threads import run_in_thread
 from preflight.targets.connect_steps import begin_step
 from preflight.targets.posix.archive import part_commands
 from preflight.targets.posix.facts import FACTS, Probe, parse_facts, parse_probe, probe_for
 from preflight.targets.posix.files import check_stream_exit
 from preflight.targets.posix.overlay import paths_on_overlay
-from preflight.targets.posix.shell import MAX_SCRIPT_BYTES
+from preflight.targets.posix.shell import MAX_INLINE_BYTES, MAX_SCRIPT_BYTES
 from preflight.targets.posix.sudo import SudoAuthLock, effective_become, sudo_missing
 from preflight.targets.posix.work_shell import ShellPool
 from preflight.targets.ssh.connection import ConnectionPool
@@ -50,6 +51,7 @@ MAX_SHELLS = 4
 
 _MAX_STDIN_BYTES = 1024 * 1024  # longer input is sent as a file
 _PART_CHANNELS = 3
+_PART_OVERHEAD_BYTES = 2048  # its header and padding in an archive
 _QUIT_S = 2.0  # for the control shells to receive the request to quit
 _DETECT_S = 5.0
 _DETECT = 'powershell -NoProfile -NonInteractive -Command "[Environment]::OSVersion.Platform"'
@@ -262,9 +264,19 @@ class PosixSession:
         self, folder: str, parts: Sequence[Part], *, become: Become | None = None
     ) -> None:
         """Write parts of files in place; see :class:`StagingTarget`."""
-        shell = (await self._pool(become)).first
         commands, channels = part_commands(folder, parts), min(_PART_CHANNELS, len(parts))
         on_exit = partial(check_stream_exit, folder=folder)
+        if (
+            sum(part.size - part.offset + _PART_OVERHEAD_BYTES for part in parts)
+            <= MAX_INLINE_BYTES
+        ):
+            for line, chunks in commands:  # a channel of their own would cost three round trips
+                stdin = await run_in_thread(partial(b"".join, chunks))
+                await current_meter().admit(len(stdin))
+                result = await self.exec(line, stdin=stdin, become=become)
+                on_exit(result.exit_code, result.stderr)
+            return
+        shell = (await self._pool(become)).first
         await StreamSender(
             self._connections, commands, on_exit, channels=channels, become=shell.become
         ).run()
