@@ -13,8 +13,9 @@ from collections.abc import (
     Sequence,
 )
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
-from typing import NamedTuple, Protocol, cast, runtime_checkable
+from typing import NamedTuple, Protocol, TypeVar, cast, runtime_checkable
 
 import msgspec
 
@@ -210,6 +211,17 @@ class PackageTask(NamedTuple):
     is_pending: bool  # it would install or upgrade a package, but this is a dry run
 
 
+_T = TypeVar("_T")
+
+
+class Ask(Protocol):
+    """Returns a target's answer to a task's request: an earlier one, or else that of ``send``."""
+
+    def __call__(
+        self, task: str, become: Become | None, text: str, send: Callable[[], Awaitable[_T]]
+    ) -> Awaitable[_T]: ...
+
+
 class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     """A run's settings for its modules, and what a target's run offers to all of its tasks.
 
@@ -219,6 +231,7 @@ class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
 
     machine: str = ""  # equal for all targets on one machine
     is_first_check: bool = False  # a rollout's dry run, which is all that an unchanged target gets
+    ask: Ask | None = None  # lets a rollout's turn reuse the answers of its first check
     has_secrets: bool = False
     # For guards and fingerprints: the run's mask without plugins' masked params, if that differs.
     mask_secrets: Callable[[str], str] | None = None
@@ -320,6 +333,12 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         output = item_output(index) if item_output else self.output
         return msgspec.structs.replace(self, item_index=index, output=output)
 
+    def asking_anew(self) -> TaskContext:
+        """Return a context whose requests never get an answer from a rollout's first check."""
+        if self.run.ask is None:
+            return self
+        return msgspec.structs.replace(self, run=msgspec.structs.replace(self.run, ask=None))
+
     def warn(self, warning: NamedWarning, *, stops: bool = True) -> None:
         """Report something that the operator should fix or know, unless they ignore it.
 
@@ -403,6 +422,9 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         See :meth:`preflight.interfaces.target.Target.exec` for ``short``. The next checks travel
         with a script that ``is_change``. One that is streamed counts as a change.
         """
+        if self.run.ask and not (stdin or env or stream or is_change):
+            send = partial(self.asking_anew().exec, script, short=short, keep_bytes=keep_bytes)
+            return await self.run.ask(self.task, self.become, script, send)
         if self.batch is not None and short and not (stdin or env or stream):
             answer = await self.batch.join(script)
             if isinstance(answer, ExecResult):
@@ -431,6 +453,16 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             if not short:
                 self.on_lost_command(exc.operation_id)
             raise
+
+    async def answer_from_batch(self, script: str) -> Answer | None:
+        """Return the answer to a script if it needs no request of its own."""
+
+        async def join() -> Answer | None:
+            return await self.batch.join(script) if self.batch else None
+
+        return await (
+            self.run.ask(self.task, self.become, script, join) if self.run.ask else join()
+        )
 
     async def call(
         self, script: Script, params: Mapping[str, object], *, stream: bool = False
@@ -544,6 +576,9 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         self, path: str, *, into: Sink | None = None, limit_bytes: int | None = None
     ) -> bytes:
         """Read a file from the target with the task's privileges."""
+        if self.run.ask and into is None and limit_bytes is None:
+            send = partial(self.asking_anew().get_file, path)
+            return await self.run.ask(self.task, self.become, f"\0{path}", send)  # unlike a script
         with bind_kill_event(self.scope.kill):
             return await self.target.get_file(
                 path, into=into, limit_bytes=limit_bytes, become=self.become

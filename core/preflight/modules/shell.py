@@ -420,10 +420,10 @@ class ShellModule(CommandModule):
             path = posixpath.join(params.working_dir or "", params.creates)
             ends = _ends_own_mark(params, ctx)
             return await exec_marked(script, path, ctx, stdin=stdin, env=env, ends=ends)
-        # Only the guard of a built-in action gets here with a batch. A NUL must fail it alone.
-        if ctx.batch is not None and not stdin and "\0" not in "".join([*env.values(), exports]):
+        # Only the guard of a built-in action gets an answer here. A NUL must fail it alone.
+        if not stdin and "\0" not in "".join([*env.values(), exports]):
             others = "".join(f"export {name}={shlex.quote(text)}\n" for name, text in env.items())
-            if isinstance(answer := await ctx.batch.join(others + script), ExecResult):
+            if isinstance(answer := await ctx.answer_from_batch(others + script), ExecResult):
                 for line in answer.text.splitlines():
                     ctx.output("out", line)
                 for line in answer.error_text.splitlines():

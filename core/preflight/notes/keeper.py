@@ -145,6 +145,12 @@ class NoteKeeper:
         self._target = target
         self._state.logged_in(target.account.note)
 
+    def is_overtaken_at_login(self) -> bool:
+        """Return whether the latest login shows that another run has followed this one's change."""
+        if self._target:
+            self._state.read(self._target.account.note)
+        return bool(self._state.overtaken_by)
+
     @property
     def overtaking_run(self) -> str:
         """The id of another checkout's last run since the retried run, if there is one."""

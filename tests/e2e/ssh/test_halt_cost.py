@@ -12,7 +12,9 @@ from preflight.run.task import check_batching
 from preflight.targets.ssh.shell import RemoteShell
 from preflight.targets.ssh.target import SshTarget
 from preflight_tui.command.main import run
+from tests.support.site import Site, sh
 from tests.support.ssh_fixtures import host_of
+from tests.support.sshd import sshd, sudo_skip_reason
 
 NAMES = "ab"
 ROLLOUT = "apply --waves 1,rest --soak 0"
@@ -64,7 +66,7 @@ def test_a_run_without_a_halt_spends_no_round_trip_on_halts(cost):
     """The rollout leaves a note on both targets. The first keeps its login, for one script."""
     assert cost("check", "good 1") == (2, 2)
     assert cost("apply", "good 1") == (2, 14)
-    assert cost(ROLLOUT, "good 2") == (5, 27)
+    assert cost(ROLLOUT, "good 2") == (5, 25)
     assert cost("check", "good 3") == (2, 2)
     assert cost("apply", "good 3") == (2, 16)
     assert cost("apply", "good 3") == (2, 4)
@@ -124,3 +126,38 @@ def test_a_soak_costs_one_round_trip_to_note_its_end(cost):
     """0.9.0 took 24 scripts. One more saves a login, two end journals, and two take locks."""
     cost("apply", "good 1")
     assert cost("apply --waves 1,rest --soak 1ms", "good 2") == (6, 27 + 2 * len(NAMES))
+
+
+@pytest.mark.tier("full")
+def test_the_answers_of_the_first_check_end_with_its_login(cost, folder, tmp_path, monkeypatch):
+    async def log_in_again(target, prefix):
+        (folder / "setting").write_text("wrong")
+        await target.log_out()
+        return await are_as_at_login(target, prefix)
+
+    monkeypatch.setattr(turn, "are_as_at_login", log_in_again)
+    monkeypatch.setattr(turn, "_AT_ONCE_S", 3600)
+    (folder / "setting").write_text("right")
+    (folder / "setting").chmod(0o666)
+    files = {"setting": "right", "a": "new"}
+    tasks = [{"file": {"dest": f"{folder}/{name}", "content": files[name]}} for name in files]
+    (tmp_path / "site.yml").write_text(json.dumps({"tasks": tasks}))
+    assert run([*ROLLOUT.split(), "-t", "a", "site.yml", "--no-ui"]) == 0
+    assert (folder / "setting").read_text() == "right"
+
+
+@pytest.mark.tier("full")
+@pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
+def test_without_a_soak_the_second_login_still_proves_sudo(tmp_path):
+    """The health check after the task still has its shell from before."""
+    site = Site(tmp_path)
+    revoke = {"file_line": {"path": "/etc/sudoers", "line": "free ALL=(ALL) !ALL"}}
+    site.playbook(revoke, become=True, health=[sh("true")])
+    with sshd(isolated=True) as server:
+        host = host_of(server, "free")
+        fields = "name", "address", "port", "username", "private_key", "known_hosts_file"
+        hosts = [{field: getattr(host, field) for field in (*fields, "ssh_config")}]
+        site.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
+        output = site.apply("--waves", "1", "--soak", "0", code=1)
+    assert "health: healthy" in output
+    assert "sudo" in output.partition("health: healthy")[2]

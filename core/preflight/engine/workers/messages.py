@@ -93,6 +93,7 @@ class CheckHealth(_Message, frozen=True, kw_only=True, tag="check_health"):
     target: str
     retries_connection: bool = False
     ends_soak: bool = False
+    is_repeat: bool = False
 
 
 class HealthDone(_Message, frozen=True, kw_only=True, tag="health_done"):

@@ -98,7 +98,7 @@ class RemoteTargetRun(TargetRun):
         return self._final_event.status if self._final_event is not None else "failed"
 
     async def check_health(
-        self, *, retries_connection: bool = False, ends_soak: bool = False
+        self, *, retries_connection: bool = False, ends_soak: bool = False, is_repeat: bool = False
     ) -> HealthChecked | None:
         if not self._plan.checks or self._context.control.request_for(self.name) is not None:
             return None
@@ -109,7 +109,10 @@ class RemoteTargetRun(TargetRun):
         self._health_done, self._crash = asyncio.Event(), None
         send(
             CheckHealth(
-                target=self.name, retries_connection=retries_connection, ends_soak=ends_soak
+                target=self.name,
+                retries_connection=retries_connection,
+                ends_soak=ends_soak,
+                is_repeat=is_repeat,
             )
         )
         await self._health_done.wait()

@@ -124,8 +124,8 @@ class Worker:
                         self._add_target(plan)
                     case Begin(target=target):
                         group.create_task(self._run_target(target), name=target)
-                    case CheckHealth(target=target, retries_connection=retries, ends_soak=ends):
-                        group.create_task(self._check_health(target, retries, ends), name=target)
+                    case CheckHealth() as check:
+                        group.create_task(self._check_health(check), name=check.target)
                     case Cancel(path=path, by=by, kill=kill):
                         self._control.cancel(path, by, kill=kill)
                     case Reply() as reply:
@@ -183,9 +183,14 @@ class Worker:
         except Exception as exc:  # an internal error must not stop the other targets
             self._report_crash(target, exc)
 
-    async def _check_health(self, target: str, retries: bool, ends_soak: bool) -> None:
+    async def _check_health(self, check: CheckHealth) -> None:
+        target = check.target
         try:
-            await self._runs[target].check_health(retries_connection=retries, ends_soak=ends_soak)
+            await self._runs[target].check_health(
+                retries_connection=check.retries_connection,
+                ends_soak=check.ends_soak,
+                is_repeat=check.is_repeat,
+            )
         except Exception as exc:  # as above
             self._report_crash(target, exc)
         else:

@@ -267,6 +267,16 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
         """All that the user can set, if this is a step of a built-in action."""
         return action.inputs.known if (action := self.builtin_action) else None
 
+    def shares_builtin_action(self, other: TaskSpec) -> bool:
+        """Return whether two tasks are steps of the same use of a built-in action."""
+        own, others = self.builtin_action, other.builtin_action
+        return own is not None and others is not None and own.key == others.key
+
+    @property
+    def swaps_own_folder(self) -> bool:
+        """Whether this is the step in which a built-in action updates its app's folder."""
+        return self.module == "sync" and "app" in self.params and self.builtin_action is not None
+
     @property
     def playbook_file(self) -> Path:
         """The playbook file that contains the task, or the call of its outermost action."""

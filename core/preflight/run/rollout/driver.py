@@ -129,6 +129,7 @@ class Rollout:
         self._wave = 0  # the number of the current wave, or 0 before the first
         self._is_paused = False
         self._is_health_current = True  # no target has ended since all were last checked
+        self._unsoaked: set[Member] = set()  # the latest round, if it has passed without a soak
         self._announced: tuple[RolloutState, str] = ("running", "")
         self.halt: RolloutChanged | None = None
         self.failed_last_check: set[str] = set()  # changed targets, by their latest health
@@ -201,7 +202,7 @@ class Rollout:
 
         # Check the changed targets once more, unless a soak has just done so.
         if not self._is_over and not self._is_health_current:
-            await self._watcher.check_all(members.watched())
+            await self._watcher.check_all(members.watched(), just_checked=self._unsoaked)
 
     def _to_release(self) -> list[Member]:
         """Return the members that have ended and are still held, if all others are offline."""
@@ -403,7 +404,9 @@ class Rollout:
         self._wake_all()
 
     def _pass_round(self) -> None:
-        for member in self._members.having(State.SOAKING):
+        passed = self._members.having(State.SOAKING)
+        self._unsoaked = set() if self._plan.soak_ms else set(passed)
+        for member in passed:
             self._members.move(member, State.PASSED)
             self._proof.passed(member)
 
@@ -575,7 +578,7 @@ class Rollout:
             self._update()
 
     def _checked(self, member: Member, health: HealthChecked | None) -> None:
-        """Judge a member's new health. ``health`` is ``None`` without checks or after a cancel."""
+        """Judge a member's new health. ``health`` is ``None`` without news or after a cancel."""
         if member.is_released:  # since this check began
             return
         request = self._control.request_for(member.name)

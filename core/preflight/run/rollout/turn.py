@@ -8,7 +8,8 @@ between its check and its apply, and only what it asks for then counts as tried.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+import time
+from collections.abc import Awaitable, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -23,12 +24,14 @@ from preflight.plan.planner import SERVICES_CHECK, TargetPlan
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.rollout.changes import hash_sources, identify
+from preflight.run.rollout.first_answers import FirstAnswers
 from preflight.run.rollout.gate import FirstCheckResult, Gate, Sources, Stage, TaskChange
 from preflight.run.rollout.outcome import failed_checks
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
 from preflight.run.task.task_setup import resolve_task
 
+_AT_ONCE_S = 0.5  # the rollout may be in another process
 _UNFORESEEN = "another diff than in the first check"
 
 
@@ -47,10 +50,24 @@ class Turn:
         self._needs: dict[str, TaskChange] = {}
         self._has: dict[str, TaskChange] = {}
         self._has_fault = False  # in the first check
+        self.answers = FirstAnswers(plan)  # renewed for each first check
         self._asking = asyncio.Lock()  # background tasks share the target's slot
 
     async def admit(self, stage: Stage) -> bool:
-        return await self._gate.admit(self._name, stage)
+        return await self._may_wait(self._gate.admit(self._name, stage))
+
+    async def _may_wait(self, question: Awaitable[bool]) -> bool:
+        """Return the rollout's answer. The machine may change while it waits for that."""
+        asked_at = time.monotonic()
+        answer = await question
+        if time.monotonic() - asked_at > _AT_ONCE_S:
+            self.answers.discard()
+        return answer
+
+    def begin_first_check(self, context: TargetContext) -> TargetContext:
+        """Return the context in which the first check reports to this turn."""
+        self.answers = FirstAnswers(self._plan)
+        return replace(self.answers.recording(context), on_checked=self.record_check)
 
     async def record_check(self, inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
         """The ``on_checked`` of the first check."""
@@ -74,6 +91,7 @@ class Turn:
     ) -> None:
         """Report what the target needs, given the ``statuses`` of the first check."""
         plan = self._plan
+        self.answers.end_first_check(context, statuses)
         for spec in plan.tasks:
             if context.review is not None and context.approval(spec.key) is None:
                 self._needs.pop(spec.key, None)
@@ -100,6 +118,7 @@ class Turn:
 
     async def wait(self) -> bool:
         """Wait without a slot until the target is called. Return False if the rollout is over."""
+        self.answers.discard()
         self._slot.release()
         if not await self.admit("turn"):
             return False
@@ -111,7 +130,7 @@ class Turn:
         for spec in self._plan.tasks:
             if spec.key in self._needs or spec.key in self._has:
                 sources |= await hash_sources(resolve_task(context, spec))
-        may_begin = await self._gate.begin(self._name, sources)
+        may_begin = await self._may_wait(self._gate.begin(self._name, sources))
         if may_begin and self._has_fault and await self._gate.may_await_change(self._name):
             self._note.presume_healthy()
         return may_begin

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Protocol
 
 from preflight.events import Counts, HealthChecked, HealthPhase
@@ -25,7 +25,7 @@ class MemberRun(Protocol):
     def is_overlapped(self) -> bool: ...
 
     async def check_health(
-        self, *, retries_connection: bool = False, ends_soak: bool = False
+        self, *, retries_connection: bool = False, ends_soak: bool = False, is_repeat: bool = False
     ) -> HealthChecked | None: ...
 
 
@@ -57,16 +57,30 @@ class Watcher:
             if not self._locks[member].locked():
                 self._group.create_task(self._check(member))
 
-    async def check_all(self, members: Iterable[Member], *, ends_soak: bool = False) -> None:
-        if checks := [self._group.create_task(self._check(m, ends_soak)) for m in members]:
+    async def check_all(
+        self,
+        members: Iterable[Member],
+        *,
+        ends_soak: bool = False,
+        just_checked: Collection[Member] = (),
+    ) -> None:
+        """Check the targets. Those that were ``just_checked`` need only prove a new login."""
+        start = self._group.create_task
+        if checks := [start(self._check(m, ends_soak, m in just_checked)) for m in members]:
             await asyncio.wait(checks)
 
-    async def _check(self, member: Member, ends_soak: bool = False) -> None:
+    async def _check(
+        self, member: Member, ends_soak: bool = False, is_repeat: bool = False
+    ) -> None:
         async with self._locks[member], self._slots:
             if self.is_stopped or member.is_released:
                 return
             run, is_soaking = self._runs[member.name], member.state in ON_TRIAL
-            health = await run.check_health(retries_connection=is_soaking, ends_soak=ends_soak)
+            health = await run.check_health(
+                retries_connection=is_soaking,
+                ends_soak=ends_soak,
+                is_repeat=is_repeat and not member.is_unhealthy_or_unknown,
+            )
             if health and health.verdict == "unknown" and health.checks and not is_soaking:
                 health = await run.check_health()  # it may have been switched off in mid-check
         self._on_result(member, health)

@@ -48,6 +48,7 @@ from preflight.run.context import TargetContext, discard_lines
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import canonical_json
 from preflight.run.sudo.asker import postpone_timeout
+from preflight.run.task.become import render_become
 from preflight.run.task.results import absent_results
 from preflight.run.task.task_run import TaskRun
 from preflight.templating.results import STATUS_FIELDS, Result
@@ -134,6 +135,24 @@ async def evaluate_health(
         or any(spec.key in plan.left_out_by_flags for spec in plan.health),
         elapsed_ms=round((time.monotonic() - start) * 1000, 1),
     )
+
+
+async def can_become(plan: TargetPlan, context: TargetContext) -> bool:
+    """Return whether this login can be seen to become each account that the checks use."""
+    target, scopes = context.target, Scopes(context.scope)
+    # Sharing the tracking files has already used sudo.
+    proven = None if target.account.has_unshared else target.account.sharing
+    with suppress(PreflightError, TimeoutError):
+        checks = (spec for spec in plan.health if spec.key not in plan.skipped_by_tag)
+        accounts = {render_become(s.become, scopes.of(s), target, context.hide) for s in checks}
+        async with asyncio.timeout(DEFAULT_TIMEOUT_S):
+            for become in accounts - {None, proven}:
+                if target.info.runtime_kind != "posix-shell":
+                    return False
+                if (await target.exec(":", become=become, short=True)).exit_code != 0:
+                    return False
+        return True
+    return False
 
 
 async def _digests(checks: Sequence[TaskSpec], context: TargetContext) -> dict[str, str]:

@@ -10,7 +10,8 @@ if the target must wait for its *turn*, the time at which a rollout lets it make
 A *first check* is a silent dry run of all tasks. It is used in three cases:
 
 - A rollout visits the target twice, on one login if its turn comes soon. The first visit has the
-  first check in place of the tasks, and is the only visit if the target is up to date.
+  first check in place of the tasks, and is the only visit if the target is up to date. On one
+  login, the second visit reuses the answers of the first: see ``rollout/first_answers.py``.
 - A target has an *objection* if a warning about it is an error. It must not be changed, so
   its apply also has the first check in place of the tasks.
 - While a halt is open, an apply without waves begins with the first check, and refuses the target
@@ -54,7 +55,7 @@ from preflight.run.target.ansible_facts import collect_ansible_facts
 from preflight.run.target.custom_facts import collect_facts
 from preflight.run.target.first_check import FirstCheck
 from preflight.run.target.halt_guard import HaltGuard
-from preflight.run.target.health import evaluate_health
+from preflight.run.target.health import can_become, evaluate_health
 from preflight.run.target.outcomes import Outcomes
 from preflight.run.target.render_ahead import FailingPass, RenderingError, render_ahead
 from preflight.run.target.reported_pass import ReportedPass
@@ -89,6 +90,7 @@ class TargetRun:
         self._lock: MachineLock | None = None  # of the latest login
         self._has_begun_turn = False
         self._services: ServiceWatch | None = None
+        self._checked_scope: Scope | None = None  # of the latest health checks
 
     @property
     def counts(self) -> Counts:
@@ -192,11 +194,20 @@ class TargetRun:
         except PreflightError as exc:
             return partial(report.unreachable, exc)
         report.ready(target, self._note.overtaking_run, self._note.soak_left_s)
-        async with self._target_context(target, scope) as context:
-            ending = await self._take_steps(context, slot, barriers, is_first=is_first)
-        if ending is None and is_first:
-            return await self._stay_for_turn(target, slot, barriers)
-        return ending
+        try:
+            with observe_logins(self._discard_answers):
+                async with self._target_context(target, scope) as context:
+                    ending = await self._take_steps(context, slot, barriers, is_first=is_first)
+                if ending is None and is_first:
+                    return await self._stay_for_turn(target, slot, barriers)
+                return ending
+        finally:
+            self._discard_answers()
+
+    def _discard_answers(self) -> None:
+        """The answers of a rollout's first check hold only for its login."""
+        if self._turn:
+            self._turn.answers.discard()
 
     async def _open_notes(self, target: Target, scope: Scope) -> None:
         account = target.account
@@ -268,8 +279,7 @@ class TargetRun:
 
         # The first visit of a rollout only finds out what the target needs.
         if turn and is_first:
-            noting = replace(context, on_checked=turn.record_check)
-            first = FirstCheck(plan, noting, rendered, barriers)
+            first = FirstCheck(plan, turn.begin_first_check(context), rendered, barriers)
             return await self._check_first(first, context, turn)
         if report.objection and not context.dry_run:
             return await self._check_first(FirstCheck(plan, context, rendered, barriers), context)
@@ -280,8 +290,11 @@ class TargetRun:
         if not await self._unless_cancelled(partial(turn.begin, context)):
             return None
         self._has_begun_turn = True
-        asking = replace(context, on_checked=turn.ask)
-        tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
+        from preflight.run.target.wave_pass import WavePass  # only a rollout needs it
+
+        tasks = WavePass(
+            plan, context, rendered, review, slot, barriers, answers=turn.answers, ask=turn.ask
+        )
         ending = await self._run_tasks(tasks, context)
         self._report_halts(context)
         return ending
@@ -463,12 +476,14 @@ class TargetRun:
         return False
 
     async def check_health(
-        self, *, retries_connection: bool = False, ends_soak: bool = False
+        self, *, retries_connection: bool = False, ends_soak: bool = False, is_repeat: bool = False
     ) -> HealthChecked | None:
         """Evaluate the health again after :meth:`run`, on a new connection.
 
         Returns ``None`` if the target has no health checks or is cancelled. With
         ``retries_connection``, an offline target gets as many retries as its checks have.
+        If the checks have just passed (``is_repeat``), they run only if the login casts doubt on
+        that, and the result is otherwise ``None``.
         """
         if not self._plan.checks:
             return None
@@ -478,6 +493,8 @@ class TargetRun:
             try:
                 async with self._context.control.scope(self.name):
                     await _connect(target, retries)
+                    if is_repeat and await self._is_as_checked(target):
+                        return None
                     scope = await self._build_scope(target)
                     await self._open_notes(target, scope)
                 async with self._target_context(target, scope) as context:
@@ -490,6 +507,19 @@ class TargetRun:
             return self.report.health_unknown("soak", exc.message, is_unreachable=True)
         except PreflightError as exc:
             return self.report.health_unknown("soak", f"cannot connect: {exc.message}")
+
+    async def _is_as_checked(self, target: Target) -> bool:
+        """Return whether the checks' sudo works, no service has crashed, and no run has come."""
+        if (scope := self._checked_scope) is None:
+            return False
+        await self._open_notes(target, scope)
+        if self._note.is_overtaken_at_login():
+            return False
+        async with self._target_context(target, scope) as context:
+            if not await can_become(self._plan, context):
+                return False
+            services = await self._check_services(context, "soak")
+        return services is None or services.verdict == "healthy"
 
     async def _evaluate_health(
         self,
@@ -514,7 +544,7 @@ class TargetRun:
             return self.report.health_unknown(phase, exc.message)
         if difference := await health_difference(self._plan, context):
             return self.report.health_unknown(phase, difference)
-        before = self.health.get("before")
+        before, self._checked_scope = self.health.get("before"), context.scope
         check_services = partial(self._check_services, context, phase)
         health = await evaluate_health(self._plan, context, phase, before, check_services)
         if health and phase == "soak" and health.verdict in ("unhealthy", "unknown"):

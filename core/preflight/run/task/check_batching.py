@@ -238,7 +238,7 @@ async def _run_batch(
         try:
             queries = [pending.query.result() for pending in submitted]
             ctx = replace(batch[0].ctx, batch=SharedTrip(known, hashes) if known else None)
-            answers = await _send(ctx, queries, sorted(hashes))
+            answers = await _send(ctx.asking_anew(), queries, sorted(hashes))
         except PreflightError as exc:
             answers = exc
         # Resume each check with its answer, or cancel all checks if there are no answers.
