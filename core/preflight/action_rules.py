@@ -119,6 +119,8 @@ class FolderRules(NamedTuple):
     """Whether a link arrives as a copy of its file, which is then judged under the link's name."""
     guards_build: bool = False
     """Whether it gets ``older_version`` although it is an app's build."""
+    may_hold_program: bool = True
+    """Whether its app's program or script may be in it, which an update must then not break."""
 
 
 class ActionRules(NamedTuple):

@@ -29,7 +29,7 @@ RULES = ActionRules(
     filters=filters.FILTERS,
     folders={
         media.DEST: media.RULES,
-        "/var/lib/preflight-kiosk/site": FolderRules(guards_build=True),
+        "/var/lib/preflight-kiosk/site": FolderRules(guards_build=True, may_hold_program=False),
     },
     changed_input_names=_changed_input_names,
     content_inputs=inputs.CONTENT,

@@ -215,5 +215,6 @@ RULES = FolderRules(
     excludes_litter=True,
     is_public=True,
     copies_links=True,
+    may_hold_program=False,
     needs_content=True,
 )

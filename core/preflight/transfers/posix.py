@@ -6,6 +6,7 @@ Each operation is one ``sh`` script. A transfer uses them in this order:
    may differ. From that, ``plan.py`` works out a :class:`Commit`.
 2. ``open_staging`` creates a private folder in the destination. The transport fills it, or ``copy``
    does for sources on the target, and ``read_back`` verifies it; see ``staging.py``.
+   For a few small files, ``stage_archive`` does all of that.
 3. ``commit`` runs the commands of ``posix_commit.py``, up to the first that fails: it removes
    what is in the way, creates folders, gives the staged files their permissions, renames them into
    place, sets links, corrects other permissions, and deletes. ``commit_file`` renames one file.
@@ -176,20 +177,21 @@ class PosixFolders:
         in_use: bool = False,
     ) -> Tree:
         async def run(tests: str) -> Tree:
-            script = f"p={quote_path(path.rstrip('/') or '/')}; set -- {tests}{_SCAN}"
-            if in_use:
-                script = f"with_mounts=yes{MOUNTS_IN}{script}"
-            if self._ctx.is_remote:
-                script = f"main() {{ {script}}}{_GZIP_OUTPUT}"
+            script = self._scan_script(path, tests, in_use=in_use)
             return self._parse(await self._run(script, f"cannot list {path}", in_use=in_use))
 
         if excludes is None:
             return await run("")
-        skipped = [_other_top_folders(only)] if only and len(only) <= _MAX_ARGUMENTS else []
         try:
-            return await run(_prune(excludes.portable(), *skipped))
+            return await run(_find_tests(excludes, only))
         except ModuleError:  # testing each folder is slow, so only a second attempt does it
-            return await run(_prune(excludes.portable(), *skipped, _UNREADABLE))
+            return await run(_find_tests(excludes, only, _UNREADABLE))
+
+    def _scan_script(self, path: str, tests: str, *, in_use: bool) -> str:
+        script = f"p={quote_path(path.rstrip('/') or '/')}; set -- {tests}{_SCAN}"
+        if in_use:
+            script = f"with_mounts=yes{MOUNTS_IN}{script}"
+        return f"main() {{ {script}}}{_GZIP_OUTPUT}" if self._ctx.is_remote else script
 
     async def private(self, dest: Tree, names: Sequence[str]) -> set[str]:
         """Return the names that other accounts cannot read, judging by the modes in the listing."""
@@ -235,6 +237,30 @@ class PosixFolders:
         is_right = hashes.startswith(hashlib.sha256(lines.encode()).hexdigest())
         return staged, digests if is_right else await self.digests(staging, names)
 
+    async def stage_archive(
+        self, path: str, archive: bytes, expected: Mapping[str, str]
+    ) -> Tree | None:
+        """Create a staging folder, unpack a gzipped tar into it, and read it back, in one request.
+
+        Return ``None`` if the folder exists already, or if anything fails. The separate steps then
+        take over what has arrived, or report the cause.
+        """
+        names = list(expected)
+        listed = " ".join(quote(f"./{name}") for name in names)
+        script = f"""p={quote_path(path)}
+[ ! -e "$p" ] && [ ! -L "$p" ] || exit{_OPEN_STAGING}
+(enter "$p"; umask 077; unset GZIP; gzip -dc | tar -xmof -) || exit
+(set --{_SCAN}) </dev/null || exit
+echo ///
+printf '%s\\000' {listed} | ({_digests_script(path, names, _EACH_DIGEST, flush=True)})
+"""
+        result = await self._exec(script, archive)
+        if result.exit_code != 0:
+            return None
+        listing, _, hashes = result.stdout.decode("utf-8", "surrogateescape").partition("\n///\n")
+        is_intact = _parse_digests(hashes, path, names) == list(expected.values())
+        return self._parse(listing) if is_intact else None
+
     async def create_for(self, owner: str, root: str) -> None:
         """Create a missing folder for ``owner``, an argument of chown, or else leave it missing."""
         script = f"""p={quote(root)}\n{MAKE_FOLDERS}
@@ -270,6 +296,21 @@ class PosixFolders:
         await self._run("\n".join([f"enter {quote(staging)}", *lines]), "cannot copy the files")
 
     async def commit(self, dest: Tree, steps: Commit) -> None:
+        await self._commit(dest, steps, then="")
+
+    async def commit_and_scan(
+        self, dest: Tree, steps: Commit, path: str, excludes: Excludes, only: Collection[str] | None
+    ) -> Tree:
+        """Like :meth:`commit` and then :meth:`scan` of a folder in use, usually in one request."""
+        scan = self._scan_script(path, _find_tests(excludes, only), in_use=True)
+        then = f" || exit\nprintf '\\000'\n({scan}) 2>/dev/null && printf done || :"
+        result = await self._commit(dest, steps, then=then)
+        listing = result.stdout.partition(b"\0")[2]
+        if result.truncated or not listing.endswith(b"done"):
+            return await self.scan(path, excludes, only=only, in_use=True)
+        return self._parse(_text_of(listing.removesuffix(b"done"), f"cannot list {path}"))
+
+    async def _commit(self, dest: Tree, steps: Commit, *, then: str) -> ExecResult:
         """Run all steps in one script, after a survey if they change many folders."""
         from preflight.transfers import posix_commit  # a check does not need it
 
@@ -281,8 +322,9 @@ class PosixFolders:
         script = posix_commit.STEPS + "".join(f"{line} || exit\n" for line in commands)
         # The tools report relative names, so the error has to name their folder.
         script = f"folder=\n(trap 'printf %s \"$folder\"' EXIT{script}flush -f . || :)"
-        result = await self._exec(script)
+        result = await self._exec(script + then)
         expect(result, f"cannot update {result.text or dest.root}", prefer=("./",))
+        return result
 
     async def commit_file(self, path: str, staging: str, part: Part, mode: int | None) -> None:
         """Rename a staged file over ``path``, which keeps its owner and labels."""
@@ -348,10 +390,7 @@ class PosixFolders:
             expect(result, error, prefer=("./",))
         if result.truncated:
             raise ModuleError(f"{error}: {TOO_MANY_FILES}")
-        output = result.stdout
-        if output.startswith(_GZIP_MAGIC):
-            output = unpack_listing(output, error)
-        return output.decode("utf-8", "surrogateescape")
+        return _text_of(result.stdout, error)
 
     async def _exec(self, script: str, stdin: bytes = b"") -> ExecResult:
         """Compress a long input, or a long script that has no input."""
@@ -411,6 +450,17 @@ class PosixFolders:
             top = tree.entries.pop("")
             tree.device, tree.mode, tree.uid = top.device, top.mode, top.uid
         return tree
+
+
+def _text_of(output: bytes, error: str) -> str:
+    if output.startswith(_GZIP_MAGIC):
+        output = unpack_listing(output, error)
+    return output.decode("utf-8", "surrogateescape")
+
+
+def _find_tests(excludes: Excludes, only: Collection[str] | None, *others: str) -> str:
+    skipped = [_other_top_folders(only)] if only and len(only) <= _MAX_ARGUMENTS else []
+    return _prune(excludes.portable(), *skipped, *others)
 
 
 def _digests_script(root: str, names: Sequence[str], hashing: str, *, flush: bool) -> str:

@@ -14,12 +14,15 @@ groups have no more files than others, so an edit in the source invalidates no m
 from __future__ import annotations
 
 import hashlib
+import io
 import posixpath
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 
 from preflight.interfaces.transfers import Part
+from preflight.system import packed
+from preflight.system.gzip_stream import gzip_bytes
 from preflight.system.threads import run_in_thread
 from preflight.transfers.delta.bases import SMALL_BYTES, OldFiles, extension
 from preflight.transfers.delta.compression import is_compressible
@@ -126,3 +129,23 @@ async def parts_to_gzip(names: Mapping[Part, str]) -> set[Part]:
             groups = filter(is_compressible, by_type.values())
             return await run_in_thread(lambda: set[Part]().union(*groups))
     return set()
+
+
+def small_archive(files: Mapping[Part, str]) -> bytes | None:
+    """Return a gzipped tar of whole files, or ``None`` unless they still have these digests."""
+    import tarfile  # most runs send no archive
+
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w", format=tarfile.GNU_FORMAT, encoding="utf-8") as tar:
+        for part, sha256 in files.items():
+            try:
+                with packed.open_file(part.source) as file:
+                    content = file.read(part.size)
+            except OSError:
+                return None
+            if hashlib.sha256(content).hexdigest() != sha256:
+                return None
+            member = tarfile.TarInfo(part.name)
+            member.size, member.mode = len(content), 0o600
+            tar.addfile(member, io.BytesIO(content))
+    return gzip_bytes(buffer.getvalue())

@@ -24,6 +24,7 @@ import posixpath
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, cast
 
 from preflight.advice import Advice
@@ -40,6 +41,7 @@ from preflight.module_support.by_runtime import is_windows
 from preflight.module_support.paths.inspection import PathState
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.listing import first_few
+from preflight.system.threads import run_in_thread
 from preflight.text import format_bytes
 from preflight.transfers.delta.bases import SMALL_BYTES, OldFiles
 from preflight.transfers.digests import remember_digest
@@ -59,6 +61,7 @@ RECONNECT_S = 120.0
 """The time for which a transfer keeps reconnecting without making progress."""
 
 _NAMED_FOLDERS = 5
+_MAX_FILES_AT_ONCE = 32
 _MAX_PAUSE_S = 15.0
 _COPY_BYTES = 64 * 1024 * 1024  # copied on the target between two updates of the progress
 _DISK_BLOCK_BYTES = 4096
@@ -255,6 +258,14 @@ class Staging:
         self._sender: Sender | None = None
         crosses_line = ctx.is_remote and not remote
         self._old = old if crosses_line else None
+        self._may_send_at_once = bool(
+            self._old
+            and self._old.dest.has_gzip
+            and STAGING_NAME not in self._old.dest.entries
+            and not is_windows(ctx)
+            and 0 < len(files) <= _MAX_FILES_AT_ONCE
+            and self._total_bytes < SMALL_BYTES
+        )
         if self._old and self._total_bytes >= SMALL_BYTES:
             from preflight.transfers.delta import sender  # few runs need it
 
@@ -328,6 +339,8 @@ class Staging:
         """Send the missing data. Return ``None`` if damaged files must be sent again."""
         folders = self._folders
         self._has_begun = False
+        if staged := await self._send_at_once(meter):
+            return staged
         before = await self.open()
         lengths = {name: entry.size for name, entry in before.entries.items()}
         missing = _unsent(self._files, lengths)
@@ -379,6 +392,23 @@ class Staging:
             "the data of an interrupted transfer was damaged: sending it again"
         )
         return None
+
+    async def _send_at_once(self, meter: Meter) -> Tree | None:
+        """Stage a few small files in one request, or return ``None`` to take the usual steps."""
+        from preflight.transfers.small_files import small_archive
+
+        is_first_try, self._may_send_at_once = self._may_send_at_once, False
+        if not (
+            is_first_try and (archive := await run_in_thread(partial(small_archive, self._files)))
+        ):
+            return None
+        expected = {part.name: sha256 for part, sha256 in self._files.items()}
+        with meter.uploading(list(self._files)):
+            await meter.admit(len(archive))
+            staged = await _posix_folders(self._ctx).stage_archive(self._folder, archive, expected)
+        if staged:
+            meter.expect(0)
+        return staged
 
     async def _expect_space(self, staged: Tree, needed_bytes: int) -> None:
         if staged.free_bytes is None or needed_bytes <= staged.free_bytes:

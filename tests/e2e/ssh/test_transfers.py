@@ -1,18 +1,22 @@
 """Resumable uploads over a real OpenSSH server."""
 
 import asyncio
+import hashlib
 import os
 import re
 import shutil
 import time
 from contextlib import asynccontextmanager
+from unittest import mock
 
 import pytest
 
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.target import Become
 from preflight.interfaces.transfers import Transfers
-from preflight.transfers import staging
+from preflight.targets.ssh.shell import RemoteShell
+from preflight.targets.ssh.streams import StreamSender
+from preflight.transfers import small_files, staging
 from tests.support.folders import read_tree, write_tree
 from tests.support.modules import workbench
 from tests.support.small_updates import check_small_updates
@@ -207,3 +211,40 @@ async def test_update_from_a_fresh_checkout_resumes(
     assert not line.cut_at
     assert line.sent_bytes < 6.2 * MB  # 3.5 MB, and a window for the cut
     assert re.search(r", [3-6]\.\d MB sent$", result.message)
+
+
+@pytest.fixture
+def scripts(monkeypatch):
+    """Counts the requests, and fails if an upload opens a channel."""
+    run = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
+    monkeypatch.setattr(RemoteShell, "run", run)
+    monkeypatch.setattr(StreamSender, "run", None)
+    return run
+
+
+@pytest.mark.parametrize("names", [["index.html"], ["it's a", "sub/b", "sub/c", "ü"]])
+async def test_small_sync_takes_three_requests(servers, folder, tmp_path, scripts, names):
+    src = write_tree(tmp_path / "src", dict.fromkeys(names, b"new page"))
+    async with bench_on(ssh_target(servers.get()), tmp_path) as bench:
+        await bench.apply("sync", src="src", dest=str(folder))
+    assert read_tree(folder) == read_tree(src)
+    assert scripts.call_count == 3
+
+
+@pytest.mark.parametrize("fault", ["damaged", "no archive"])
+async def test_small_sync_sends_again_what_has_not_arrived_intact(
+    servers, folder, tmp_path, scripts, monkeypatch, fault
+):
+    src = write_tree(tmp_path / "src", {"page": b"right"})
+    wrong = write_tree(tmp_path / "wrong", {"page": b"wrong"}) / "page"
+    small_archive = small_files.small_archive
+
+    def faulty_archive(files):
+        (part,) = files
+        other = {part._replace(source=str(wrong)): hashlib.sha256(b"wrong").hexdigest()}
+        return small_archive(other) if fault == "damaged" else b"no archive"
+
+    monkeypatch.setattr(small_files, "small_archive", faulty_archive)
+    async with bench_on(ssh_target(servers.get()), tmp_path) as bench:
+        await bench.apply("sync", src="src", dest=str(folder))
+    assert read_tree(folder) == read_tree(src)

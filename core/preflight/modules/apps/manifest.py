@@ -20,6 +20,7 @@ import ntpath
 import zlib
 from itertools import accumulate
 from posixpath import join
+from shlex import quote
 from typing import Literal, NamedTuple
 
 import msgspec
@@ -32,6 +33,7 @@ from preflight.modules.apps.records import (
     short_digest,
 )
 from preflight.modules.apps.stamps import stamped_files
+from preflight.transfers.folders import MAX_LISTING_BYTES
 from preflight.transfers.goal import Goal, Items
 from preflight.transfers.hashing import fill_digests
 from preflight.transfers.names import fold_name
@@ -108,13 +110,23 @@ class Manifest(NamedTuple):
 
 async def read_manifest(dest: Tree, app: str, ctx: TaskContext) -> Manifest | None:
     """Return a folder's manifest. Without one, or with a damaged one, the build owns nothing."""
-    data = await read_record(folder_record(dest, _SUFFIX), ctx)
+    label, data = await _read_records(dest, app, ctx)
     try:
         stored = msgspec.json.decode(gzip.decompress(data), type=_Stored)
     except (OSError, EOFError, zlib.error, msgspec.DecodeError):
         return None
-    label = await read_record(app_record(dest, app, "build"), ctx)
     return Manifest(stored.entries, label.decode(errors="replace").strip())
+
+
+async def _read_records(dest: Tree, app: str, ctx: TaskContext) -> tuple[bytes, bytes]:
+    """Return the build's label and its entries. Either is empty if it cannot be read."""
+    label_path, entries_path = app_record(dest, app, "build"), folder_record(dest, _SUFFIX)
+    if dest.naming == "windows":
+        return await read_record(label_path, ctx), await read_record(entries_path, ctx)
+    script = f"""printf '%s\\000' "$(cat {quote(label_path)})"; exec cat {quote(entries_path)}"""
+    result = await ctx.exec(script, short=True, keep_bytes=MAX_LISTING_BYTES)
+    label, _, entries = result.stdout.partition(b"\0")
+    return label, entries
 
 
 async def manifest_from_stamps(dest: Tree, items: Items, ctx: TaskContext) -> Manifest:

@@ -186,6 +186,14 @@ async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = N
     A plain copy and a mirror ignore ``installed``. If ``goal.lists_by_source``, the source must
     have been read before this call.
     """
+    excludes, only = scan_limits(goal, ctx, installed)
+    return await folders_of(ctx).scan(goal.path, excludes, only=only, in_use=True)
+
+
+def scan_limits(
+    goal: Goal, ctx: TaskContext, installed: Manifest | None = None
+) -> tuple[Excludes, set[str] | None]:
+    """Return what :func:`scan_dest` skips, and the top-level folders that it enters if not all."""
     items: Items = {}
     if goal.lists_by_source:
         items = goal.select(Tree(root=goal.path, naming="windows" if is_windows(ctx) else "posix"))
@@ -199,8 +207,7 @@ async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = N
         names = [*items, *(installed.entries if installed else ())]
         only = {name for name in names if "/" not in name}
 
-    excludes = Excludes([*goal.exclude, *unlisted])
-    return await folders_of(ctx).scan(goal.path, excludes, only=only, in_use=True)
+    return Excludes([*goal.exclude, *unlisted]), only
 
 
 def _matches_any(pattern: str, items: Items) -> bool:

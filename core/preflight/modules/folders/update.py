@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from preflight.builtin_actions import folder_rules
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.modules.apps.launcher import (
@@ -36,6 +37,7 @@ from preflight.modules.folders.comparison import (
     not_executable_warning,
     plan_saving,
     scan_dest,
+    scan_limits,
 )
 from preflight.modules.folders.saving import BackupCleanup
 from preflight.system.listing import first_few
@@ -114,8 +116,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
         if not found.plan.steps.saves:  # the upload has fitted, so nothing more needs room
             saved = BackupCleanup()
         await _make_room(saved, ctx)
-        await _commit(found, staged, ctx)
-        dest = await scan_dest(goal, ctx)
+        dest = await _commit(found, staged, ctx)
 
     # 4. Remove outdated backups, verify the folder, and report.
     for warning in found.plan.owner_warnings(dest):
@@ -163,7 +164,8 @@ def _written_since(before: Comparison, after: Comparison) -> set[str]:
 
 async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     """Stage the files. Raise if the app could not start from them."""
-    app, dest, plan = found.goal.app, found.dest, found.plan
+    dest, plan = found.dest, found.plan
+    app = found.goal.app if folder_rules(found.goal.path).may_hold_program else None
     program = ""
     if app:
         program = await reconnecting(
@@ -184,9 +186,9 @@ async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     return staged
 
 
-async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
-    """Change the folder, and remove what no later update needs from the staging folder."""
-    plan, folders = found.plan, folders_of(ctx)
+async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> Tree:
+    """Change the folder, remove the staged files that no later update needs, and list it."""
+    goal, plan, folders = found.goal, found.plan, folders_of(ctx)
     # New files come first, so that a page never names a script that is not there yet.
     in_order = sorted(plan.steps.moves, key=lambda name: name in found.dest.entries)
     moves = {name: staged.place_of(plan.steps.moves[name]) for name in in_order}
@@ -200,12 +202,15 @@ async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
             steps.directories = [f"{STAGING_NAME}/{new_trace()}", *steps.directories]
         else:
             staying |= traces
+    if isinstance(folders, PosixFolders) and ctx.is_remote and not steps.keep_staging:
+        return await folders.commit_and_scan(found.dest, steps, goal.path, *scan_limits(goal, ctx))
     await folders.commit(found.dest, steps)
     rest = staged.entries.keys() - staying - set(moves.values())
     if rest and steps.keep_staging:
         await folders.discard(staged.root, sorted(rest))
     if steps.keep_staging and not staying:
         await folders.discard(found.dest.root, [STAGING_NAME])
+    return await scan_dest(goal, ctx)
 
 
 def _carry_over_digests(before: Comparison, staged: Tree, dest: Tree) -> None:

@@ -18,7 +18,7 @@ from preflight.interfaces import transfers
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.target import UNCONFIRMED, KillReport
-from preflight.transfers import listed_files, saved_source, staging
+from preflight.transfers import listed_files, saved_source, small_files, staging
 from preflight.transfers.posix import PosixFolders
 from preflight.warnings import WarningPolicy
 from tests.support.folders import read_tree, write_tree
@@ -256,17 +256,19 @@ async def test_saved_page_never_goes_live_without_its_new_file(bench, task, monk
 def before_upload(bench, monkeypatch):
     """Register what happens to the source between its listing and its upload."""
     monkeypatch.setattr(saved_source, "_REST_S", 0)
-    put_parts = bench.target.put_parts
+    actions = []
 
-    def register(action):
-        async def act_and_send(*args, **options):
-            bench.target.put_parts = put_parts
-            action()
-            await put_parts(*args, **options)
+    def after_actions(upload):
+        def act_and_upload(*args, **options):
+            while actions:
+                actions.pop()()
+            return upload(*args, **options)
 
-        bench.target.put_parts = act_and_send
+        return act_and_upload
 
-    return register
+    bench.target.put_parts = after_actions(bench.target.put_parts)
+    monkeypatch.setattr(small_files, "small_archive", after_actions(small_files.small_archive))
+    return actions.append
 
 
 @pytest.mark.parametrize("has_copy", [False, True])

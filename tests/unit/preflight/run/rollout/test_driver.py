@@ -680,7 +680,7 @@ async def test_a_soak_that_is_abandoned_does_not_wait_for_its_time(project, monk
 
 
 async def test_cancelling_the_run_in_its_last_check_fails_no_target(project):
-    fleet = Fleet(project, "1", count=1, soak=0)
+    fleet = Fleet(project, "1", count=2, soak=0)  # the last wave's checks are not repeated
 
     def cancel_at_once(event):
         if isinstance(event, HealthStarted) and event.phase == "soak":
