@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -33,18 +34,35 @@ PREVIOUS = [*COMMITS][-1]
 _MAIN = "from preflight_tui.__main__ import main_headless; raise SystemExit(main_headless())"
 
 
+def _from_history(*git_args: str) -> bytes:
+    """Return Git's output. Without the history, the test is skipped, or fails in CI."""
+    done = subprocess.run(["git", *git_args], cwd=ROOT, capture_output=True, check=False)
+    if done.returncode:
+        reason = f"earlier releases need a clone with its history: {done.stderr.decode()}"
+        if os.environ.get("PREFLIGHT_REQUIRE_LABS"):
+            pytest.fail(reason, pytrace=False)
+        pytest.skip(reason)
+    return done.stdout
+
+
+def launcher_of(commit: str, suffix: str = ".sh") -> bytes:
+    """Return the launcher that a commit installed. Since 0.15.0, it is joined from parts."""
+    files = _from_history("ls-tree", "-r", "--name-only", commit, "core").decode().splitlines()
+    parts = [file for file in files if re.search(rf"/preflight-app(/.+)?\{suffix}$", file)]
+    texts = [_from_history("show", f"{commit}:{part}") for part in parts]
+    if len(texts) == 1:
+        return texts[0]
+    return b"\n".join(text.partition(b"\n\n")[2] for text in texts)  # without their headers
+
+
 class Release:
-    """Unpacks a release into ``root``. Without the history, the test is skipped, or fails in CI."""
+    """Unpacks a release into ``root``."""
 
     def __init__(self, version: str, root: Path) -> None:
-        command = ["git", "archive", _ALL_COMMITS[version], "core", "plugins", "preflight_tui"]
-        archive = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
-        if archive.returncode:
-            reason = f"release {version} needs a clone with its history: {archive.stderr.decode()}"
-            if os.environ.get("PREFLIGHT_REQUIRE_LABS"):
-                pytest.fail(reason, pytrace=False)
-            pytest.skip(reason)
-        subprocess.run(["tar", "-x"], cwd=root, input=archive.stdout, check=True)
+        archive = _from_history(
+            "archive", _ALL_COMMITS[version], "core", "plugins", "preflight_tui"
+        )
+        subprocess.run(["tar", "-x"], cwd=root, input=archive, check=True)
         self.path = os.pathsep.join(map(str, (root, root / "core", root / "plugins")))
         assert self.preflight(root, "--version").out.strip() == version
 

@@ -18,6 +18,7 @@ from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
 from tests.support.kiosk import ENTER, Kiosk, needs_namespaces
 from tests.support.processes import alive, kill_and_wait
+from tests.support.releases import launcher_of
 from tests.support.stub_programs import write_program
 from tests.support.waiting import wait_until
 from tests.support.x11 import x_server
@@ -1033,7 +1034,7 @@ def test_launcher_since_0_7_keeps_its_app_and_is_replaced_at_a_restart(
     exhibit.build("1", start=b"#!/bin/sh" + APP)
     exhibit.deploy()
     launcher = exhibit.folder / "local-bin/preflight-app"
-    shutil.copyfile(STORED / f"launcher_{release}/preflight-app.sh", launcher)
+    launcher.write_bytes(launcher_of(release))
     exhibit.sign_in()
     running = exhibit.has_run("1")
     status_file = exhibit.home / ".local/state/preflight/show.status"
@@ -1059,7 +1060,7 @@ def test_launcher_of_an_earlier_release_is_taken_over_by_one_apply(exhibit, rele
     exhibit.deploy()
     launcher = exhibit.folder / "local-bin/preflight-app"
     current = launcher.read_bytes()
-    shutil.copyfile(STORED / f"launcher_{release}/preflight-app.sh", launcher)
+    launcher.write_bytes(launcher_of(release))
     (exhibit.etc / "preflight/changed").unlink()
     for settings in exhibit.etc.glob("preflight/apps/show/**/settings"):
         settings.write_text(

@@ -13,12 +13,13 @@ from tests.support.command import preflight
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
 from tests.support.pages import blocks
+from tests.support.releases import launcher_of
 from tests.support.waiting import wait_until
 from tests.support.windows.apps import ACTIONS, WineApp
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.modules import module_bench
 from tests.support.windows.targets import write_project
-from tests.support.wine import ROOT, TIMEOUT_S, wine_prefix
+from tests.support.wine import TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
 
 pytestmark = [pytest.mark.tier("full"), pytest.mark.timeout(900)]
@@ -186,7 +187,7 @@ def test_in_wine_start_takes_over_from_the_launcher_of_release_0_6(tmp_path):
         show = WineApp(wine, {"command": wine.python_exe, "args": ["-c", program]}, Healthy=0)
         script = show.folder.parent / "preflight-app.ps1"
         new_script = script.read_bytes()
-        shutil.copy(ROOT / "tests/e2e/stored/launcher_2554447/preflight-app.ps1", script)
+        script.write_bytes(launcher_of("2554447", ".ps1"))
 
         def control(*args):
             return wine.run("cmd", "/c", "preflight-app", *args, "show", "2>&1").stdout
