@@ -43,7 +43,7 @@ BEST_SECTIONS = {
     "create user": "Built-in modules › user",
     "health check": "Add health checks",
     "new user": "Built-in modules › user",
-    "password": "Manage passwords and share them with colleagues",
+    "password": "Secrets: encrypted passwords and keys",
     "retry exec": "Run one-off commands and fetch logs",
     "rotate password": "Change a password",
     "share secrets": "Secrets: encrypted passwords and keys",
@@ -293,7 +293,7 @@ def test_prints_matching_help(tmp_path: Path, argv: list[str], expected: str) ->
 
 
 PAGES_OF_0_3 = """
-    actions add-a-machine ansible architecture bundles change-a-password ci cms-plugin commands
+    actions add-a-machine ansible architecture bundles ci cms-plugin commands
     console devices doctor errors events fleet from-preflight-1 health home inventory keys
     linux-actions many-targets modules performance playbooks posix-targets protocol secrets
     share-a-plugin ssh status systems transfers tutorial update-films verify watch waves windows
@@ -308,6 +308,17 @@ def test_a_page_name_shows_that_page_first() -> None:
         (file,) = ROOT.glob(f"docs/*/{name}.md")
         title = file.read_text("utf-8").partition("\n")[0]
         assert f"# {entries_named(name)[0].title}" == title
+
+
+MERGED_PAGES = {
+    "change-a-password": "secrets",
+}
+"""The name of each page that is now a part of another page, and that other page."""
+
+
+@pytest.mark.parametrize(("old_name", "page"), MERGED_PAGES.items())
+def test_name_of_a_merged_page_shows_its_new_page_first(old_name: str, page: str) -> None:
+    assert entries_named(old_name)[0].page == page
 
 
 def test_search_can_find_the_start_of_every_page() -> None:
