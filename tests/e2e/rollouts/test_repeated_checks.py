@@ -6,7 +6,10 @@ A health check runs between the first check and the turn, so the tests edit the 
 from unittest import mock
 
 import pytest
+from msgspec.structs import replace
 
+from preflight.notes.keeper import NoteKeeper
+from preflight.notes.storage import Run
 from preflight.run.rollout import first_answers
 from preflight.run.target import services, target_run
 from preflight.targets.local.target import LocalTarget
@@ -111,3 +114,22 @@ def test_a_service_that_has_crashed_since_its_check_fails_a_rollout_without_a_so
     site.playbook(CHANGE, health=[COUNT], rollout=ROLLOUT)
     assert apply_here() == 1
     assert "it has crashed" in capfd.readouterr().out
+
+
+def test_the_second_login_notices_another_run(site, apply_here, monkeypatch, capfd):
+    check_health = target_run.TargetRun.check_health
+
+    async def after_other_run(target, **options):
+        def add_run(note):
+            return replace(note, runs=(*note.runs, Run("other-run", note.runs[-1].started_at)))
+
+        colleague = NoteKeeper(target._context.notes)
+        async with colleague.attach(target._context.make_target(target._plan.host)) as machine:
+            colleague.open(machine)
+            assert await colleague.store(add_run)
+        return await check_health(target, **options)
+
+    monkeypatch.setattr(target_run.TargetRun, "check_health", after_other_run)
+    site.playbook(CHANGE, health=[COUNT], rollout=ROLLOUT)
+    assert apply_here() == 1
+    assert "another run (other-run) has changed a" in capfd.readouterr().out
