@@ -124,6 +124,8 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
 
     ``footprint`` covers all that the apply changes and all that can outdate the check, under any
     name that links may give it. A prefetched check outlasts the changes that do not overlap it.
+    One that ``survives_changes`` also outlasts commands, because its apply first tests all that the
+    check has relied on, and raises ``OutdatedCheckError`` if it finds a difference.
     """
 
     needs_change: bool
@@ -134,6 +136,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     state: object = None
     reusable: bool = False
     footprint: Touch = CHANGES_ANYTHING
+    survives_changes: bool = False
     redacted: list[Change] | None = None
     with_lines: list[Change] | None = None
     implied: list[Change] = []
@@ -303,6 +306,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     after_failure: bool = False  # an earlier attempt may have left partial results
     trusts_guard_path: bool = False  # even if the target has marked it as unfinished
     checked_state: object = None  # see CheckResult.state
+    may_check_again: bool = False  # the apply may raise OutdatedCheckError about that state
     loop_notes: dict[str, object] = {}  # shared by all items
     # From the batching of checks
     batch: SharedTrip | None = None
@@ -547,20 +551,24 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         for warning in meter.warnings:
             self.warn(warning)
 
-    async def put_file(self, path: str, data: bytes | Source, *, mode: int | None = None) -> None:
-        """Write a file on the target with the task's privileges."""
-        with self.transfer(path):
+    async def put_file(
+        self, path: str, data: bytes | Source, *, mode: int | None = None, precondition: str = ""
+    ) -> None:
+        """Write a file on the target with the task's privileges. See ``Meter.precondition``."""
+        with self.transfer(path) as meter:
+            meter.precondition = precondition
             await self.target.put_file(path, data, mode=mode, become=self.become)
 
     async def put_file_then(
-        self, path: str, data: Source, query: Query, *, mode: int | None
+        self, path: str, data: Source, query: Query, *, mode: int | None, precondition: str = ""
     ) -> Answer | None:
         """Write a file, and return the answer to ``query`` if it could run in that round trip."""
         if not (query and hasattr(self.target, "put_file_then")):  # isinstance is slow
-            return await self.put_file(path, data, mode=mode)
+            return await self.put_file(path, data, mode=mode, precondition=precondition)
         target = cast("ChainingTarget", self.target)
         next_checks = await self._begin_request(is_change=True)
-        with self.transfer(path):
+        with self.transfer(path) as meter:
+            meter.precondition = precondition
             return await target.put_file_then(
                 path, data, query, mode=mode, become=self.become, next_checks=next_checks
             )

@@ -165,6 +165,17 @@ class Transfers:
                 await asyncio.sleep(self._busy_until - now)
 
 
+CHECK_OUTDATED = 89
+"""The exit code of a precondition that has failed."""
+
+
+class OutdatedCheckError(Exception):
+    """A change has not begun, because its path is no longer as the check has seen it.
+
+    No module catches it. The pipeline checks the item again.
+    """
+
+
 class LockoutError(TargetError):
     """A write has left a file as it was, because its owner would have lost access."""
 
@@ -186,6 +197,7 @@ class Meter:
         self._unconfirmed: tuple[Sequence[Part], int, int] | None = None
         self.warnings: list[NamedWarning] = []  # for the operator, once the transfer has succeeded
         self.guards_owner = False  # a write must not lock out the owner of the old file
+        self.precondition = ""  # a script that an SSH target runs before it writes the file
         self._sent_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
 

@@ -25,7 +25,7 @@ from preflight.interfaces.module import (
 )
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
-from preflight.interfaces.transfers import Savings
+from preflight.interfaces.transfers import CHECK_OUTDATED, OutdatedCheckError, Savings
 from preflight.module_support.script_output import expect
 from preflight.redaction import redact_old_text
 from preflight.warnings import NamedWarning
@@ -275,6 +275,7 @@ class _ChangeOptions(TypedDict, total=False):
     stream: bool
     short: bool
     isolated: bool
+    precondition: str
 
 
 async def run_and_inspect(
@@ -287,12 +288,13 @@ async def run_and_inspect(
     stream: bool = False,
     short: bool = False,
     isolated: bool = True,
+    precondition: str = "",
 ) -> ExecResult | None:
     """Run ``script`` and ``inspection`` in one round trip, and return the inspection's result.
 
     If the script fails, ``error`` and ``prefer`` are passed to :func:`expect`. The output of the
     inspection is never streamed. A script that only runs programs need not be ``isolated`` in a
-    subshell.
+    subshell. If the ``precondition`` fails, this raises :class:`OutdatedCheckError`.
     """
     marker = f"preflight-verify-{secrets.token_hex(8)}"
     ended: set[Stream] = set()
@@ -306,9 +308,13 @@ async def run_and_inspect(
 
     filtered = msgspec.structs.replace(ctx, output=output)
     begin, end = "()" if isolated else "{}"
-    script = f"{begin}\n:\n{script}\n{end} || exit\necho {marker}; echo {marker} >&2\n"
+    script = (
+        f"{precondition}{begin}\n:\n{script}\n{end} || exit\necho {marker}; echo {marker} >&2\n"
+    )
     script += inspection
     result = await filtered.exec(script, stream=stream, short=short, is_change=True)
+    if precondition and result.exit_code == CHECK_OUTDATED:
+        raise OutdatedCheckError
     separator = f"{marker}\n".encode()
     _, succeeded, stdout = result.stdout.partition(separator)
     if not succeeded and separator not in result.stderr:  # stdout may be truncated

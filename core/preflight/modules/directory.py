@@ -35,7 +35,7 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.effects import Effects
-from preflight.interfaces.module import Args, Requirements, TaskContext
+from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.base import Applied, Diff, PosixModule
@@ -67,7 +67,7 @@ from preflight.module_support.paths.inspection import (
     parse_path,
     path_script,
 )
-from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.paths.permissions import Permissions, is_plain_new_path
 from preflight.module_support.script_output import assign
 from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.parsing.modes import known_mode, parse_mode
@@ -202,10 +202,19 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         is_root = _final_owner(params, state, ctx) in ("root", "0", "-1")  # -1 is unknown
         return () if is_root else _unsearchable(mode, may_be_meant=False)
 
+    def check_result(
+        self, params: DirectoryParams, state: PathState, diff: Diff, ctx: TaskContext
+    ) -> CheckResult:
+        result = super().check_result(params, state, diff, ctx)
+        survives = _is_plain_new_folder(params, state, ctx)
+        return msgspec.structs.replace(result, survives_changes=survives)
+
     async def change(
         self, params: DirectoryParams, state: PathState, _diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Create, update or remove the directory in one round trip."""
+        from preflight.module_support.paths.preconditions import precondition  # only an apply
+
         path, permissions = params.path, params.permissions_for(state)
         if params.ensure == "absent":
             verb, script, sets_variables = "remove", _removal_guard(path) + _REMOVE, True
@@ -217,8 +226,16 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
             script += f"mkdir -p -- {quote_path(path)} || exit 1\n"
             script += hand_over + permissions.apply_script(path)
         error = f"cannot {verb} {path}"
+        is_plain_new = _is_plain_new_folder(params, state, ctx)
+        test = precondition(path, state, ctx, is_plain_new=is_plain_new)
         after = await self.run_change(
-            script, params, ctx, error=error, short=verb != "remove", isolated=sets_variables
+            script,
+            params,
+            ctx,
+            error=error,
+            short=verb != "remove",
+            isolated=sets_variables,
+            precondition=test,
         )
         return Applied(state=after, message=f"{verb}d {path}")
 
@@ -229,6 +246,11 @@ def bind_directory(args: Args) -> DirectoryParams:
     if params.ensure == "absent" and not is_windows_path(params.path):
         _refuse_dangerous(params.path)
     return params
+
+
+def _is_plain_new_folder(params: DirectoryParams, state: PathState, ctx: TaskContext) -> bool:
+    is_wanted = params.ensure == "present"
+    return is_wanted and is_plain_new_path(params.path, state, params.permissions, ctx)
 
 
 def _refuse_dangerous(path: str) -> None:

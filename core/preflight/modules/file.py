@@ -16,6 +16,13 @@ of these params, an existing file keeps its content, and a missing file is creat
 
 An upload works as described in [Copy folders and large files](../transfers.md).
 
+## If the file changes between the check and the write
+
+Over SSH to a POSIX machine, the write first tests that the file is still missing, or still has the
+content that the check found. If it has changed, the task checks it once more, and its result and
+diff describe what it found then. Uploads of 4 MiB or more, incremental uploads and copies from
+`remote_src` do not make this test.
+
 ## Set a file's permissions and owner
 
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
@@ -124,7 +131,11 @@ from preflight.module_support.paths.inspection import (
     path_script,
     unless_prepared,
 )
-from preflight.module_support.paths.permissions import Permissions, executable_mode
+from preflight.module_support.paths.permissions import (
+    Permissions,
+    executable_mode,
+    is_plain_new_path,
+)
 from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.modules.file_writes.write import FileWrite
 from preflight.parsing.modes import known_mode, leaves_reading_open, parse_mode
@@ -288,6 +299,11 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
         content = content.replacing(self.path) if state.kind == "file" else content
         return msgspec.structs.replace(content, is_begun=content.can_resume and has_leftover(state))
 
+    def is_written_at_once(self, state: PathState) -> bool:
+        """Return whether the write needs neither a validation nor a staging folder."""
+        is_staged = self.content_to_write(state).is_staged
+        return not (self.params.validate or is_staged or has_leftover(state))
+
     @property
     def is_program(self) -> bool:
         """Whether its source decides that it should be executable, even if it exists."""
@@ -431,8 +447,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         change = content_change(path, _display_existing(state), display_content(write.content))
         # A file that has appeared since the check may have to keep its content.
         reusable = file.content is not None and not file.params.create_only
-        is_plain = reusable and not (file.params.validate or write.content.is_staged)
-        only_creates = is_plain and not has_leftover(state)
+        only_creates = reusable and file.is_written_at_once(state)
         size = 0 if write.content.remote_path else write.content.size
         diff = write.diff(change)
         if file.hides_new_key:  # an earlier task may make its folder private, so no review binds it
@@ -566,6 +581,8 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
     ) -> CheckResult:
         """Add the settings of a file of sshd, so that the runner can ask whether they are used."""
         result = super().check_result(params, state, diff, ctx)
+        if _is_plain_new_file(params, state, diff, ctx):
+            result = msgspec.structs.replace(result, survives_changes=True)
         data = params.content and params.content.data
         if not data or "sshd_config" not in params.path or params.params.create_only:
             return result
@@ -592,6 +609,8 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         self, file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext
     ) -> Applied[PathState]:
         """Remove the file, or write it atomically and set its permissions."""
+        from preflight.module_support.paths.preconditions import precondition  # only an apply
+
         if not file.resumes(diff):
             await remove_leftover(state, ctx)
         if file.params.ensure == "absent":
@@ -599,6 +618,9 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             after = await self.run_change(script, file, ctx, error=f"cannot remove {file.path}")
             return Applied(state=after, message=f"removed {file.path}")
         write, inspection = file.write(state), self.inspect_script(file, ctx)
+        is_plain_new = _is_plain_new_file(file, state, diff, ctx)
+        test = precondition(file.path, state, ctx, is_plain_new=is_plain_new)
+        write = msgspec.structs.replace(write, precondition=test)
         is_new_program = state.kind == "missing" and (write.content or EMPTY).executable
         if is_new_program and write.permissions.mode is None:
             executable = msgspec.structs.replace(write.permissions, mode=0o755)
@@ -716,6 +738,12 @@ def _render_template(name: str, data: bytes, ctx: TaskContext) -> bytes:
 def _not_executable_warning(path: str) -> NamedWarning:
     problem = f"the source of {path} is executable, but this task cannot make the copy so"
     return Warn.NOT_EXECUTABLE.saying(f"{problem}: run chmod +x there, or chmod -x in the source")
+
+
+def _is_plain_new_file(file: DesiredFile, state: PathState, diff: Diff, ctx: TaskContext) -> bool:
+    only_creates = diff.reusable and bool(diff.steps) and file.is_written_at_once(state)
+    is_public = not (file.is_confidential or file.pointer)
+    return only_creates and is_public and is_plain_new_path(file.path, state, file.permissions, ctx)
 
 
 def _lacks_hash(file: DesiredFile, state: PathState) -> bool:

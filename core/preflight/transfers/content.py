@@ -166,11 +166,13 @@ async def put_content(
     *,
     then: Query = "",
     old: PathState | None = None,
+    precondition: str = "",
 ) -> Written:
     """Upload the content to ``dest``. A large file resumes where an earlier upload ended.
 
     The inspection ``then`` runs if it can share the round trip. Given the ``old`` state of
-    ``dest``, only what is new in a large file is sent.
+    ``dest``, only what is new in a large file is sent. The ``precondition`` runs before a write
+    that is not staged.
     """
     if content.is_staged:
         try:
@@ -180,14 +182,14 @@ async def put_content(
             if content.remote_path or exc.reason is not Reason.MISSING_PREREQUISITE:
                 raise
     if content.is_staged or not content.can_resume:
-        return await _put_plain(dest, content, mode, ctx, then)
+        return await _put_plain(dest, content, mode, ctx, then, precondition)
     from preflight.transfers.lost_scripts import LostScripts  # a check does not need it
 
     # Staging takes more round trips, which only a line that has failed is worth.
     lost_scripts = LostScripts(ctx)
     with lost_scripts.held():
         try:
-            return await _put_plain(dest, content, mode, lost_scripts.ctx, then)
+            return await _put_plain(dest, content, mode, lost_scripts.ctx, then, precondition)
         except PreflightError as exc:
             if exc.reason not in CONNECTION_LOST:
                 raise
@@ -213,7 +215,12 @@ async def _put_staged(
 
 
 async def _put_plain(
-    dest: str, content: Content, mode: int | None, ctx: TaskContext, then: Query
+    dest: str,
+    content: Content,
+    mode: int | None,
+    ctx: TaskContext,
+    then: Query,
+    precondition: str = "",
 ) -> Written:
     if (listed := content.listed) and (listed.is_fresh() or listed.is_touched()):
         await expect_unwritten([listed])  # the transport notices later writes
@@ -229,7 +236,9 @@ async def _put_plain(
     sent: list[int] = []
     counting = msgspec.structs.replace(ctx, on_sent=sent.append)
     try:
-        inspection = await counting.put_file_then(dest, source, then, mode=mode)
+        inspection = await counting.put_file_then(
+            dest, source, then, mode=mode, precondition=precondition
+        )
     finally:
         source.close()
         ctx.on_sent(sum(sent))

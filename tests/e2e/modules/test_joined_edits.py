@@ -116,7 +116,7 @@ def wrap_writes(monkeypatch, wrapper):
     """Call ``wrapper`` with the new content and a function that writes it."""
     put_content = write.put_content
 
-    async def put(path, content, mode, ctx, then, old):
+    async def put(path, content, mode, ctx, then, old, precondition):
         return await wrapper(content.data, lambda: put_content(path, content, mode, ctx))
 
     monkeypatch.setattr(write, "put_content", put)
@@ -173,7 +173,7 @@ async def test_only_the_edit_that_another_program_undoes_fails(conf, monkeypatch
 
 
 async def test_no_item_is_reported_as_changed_if_the_write_is_cancelled(conf, monkeypatch):
-    async def cancel(path, content, mode, ctx, then, old):
+    async def cancel(path, content, mode, ctx, then, old, precondition):
         controls[0].cancel("here/0", "operator")
         await asyncio.Event().wait()
 

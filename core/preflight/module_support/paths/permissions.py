@@ -330,3 +330,18 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
             # With fewer than five digits, GNU chmod keeps the setgid bit of a directory.
             script += f"chmod {self.mode:05o} {target} || exit 1\n"
         return script
+
+
+def is_plain_new_path(
+    path: str, state: PathState, permissions: Permissions, ctx: TaskContext
+) -> bool:
+    """Return whether creating the path depends on no account, umask or private folder.
+
+    A precondition can then test all that the check has relied on: see ``preconditions.py``.
+    """
+    if not (ctx.apply_follows and ctx.is_remote) or ctx.used_secrets:
+        return False
+    if state.exists or state.heir or permissions.owner or permissions.group:
+        return False
+    is_normal = path == posixpath.normpath("/" + path.lstrip("/"))
+    return is_normal and permissions.relative_mode is None

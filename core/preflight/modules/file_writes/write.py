@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import msgspec
 
 from preflight.events import Change
@@ -30,7 +32,8 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
     """What a task is about to do to the file at ``path``, which an inspection has ``found``.
 
     ``content`` is ``None`` if the file keeps its content. A relative mode in ``permissions`` must
-    have been resolved. ``validate`` is the task's param.
+    have been resolved. ``validate`` is the task's param. On POSIX, the ``precondition`` runs
+    before new content is written.
     """
 
     path: str
@@ -38,6 +41,7 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
     content: Content | None
     permissions: Permissions = Permissions()
     validate: list[str] | None = None
+    precondition: str = ""
 
     @property
     def is_private(self) -> bool:
@@ -119,15 +123,18 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
                 await permissions.create_parents(path, ctx)
             await expect_valid(self.validate, found.real_path, content, ctx, permissions)
             mode = await permissions.prepare_write(found, ctx)
+            put = partial(
+                put_content, path, content, mode, ctx, old=found, precondition=self.precondition
+            )
             # Unless the task sets an owner or a group, the upload can do all that is left.
             if permissions.owner is None and permissions.group is None:
                 is_simple = inspection and self._only_content_matters
                 then = digest_script(path) if is_simple else finish + inspection
-                written = await put_content(path, content, mode, ctx, then=then, old=found)
+                written = await put(then=then)
                 if finish and written.inspection is None:  # this upload could not run the script
                     return written._replace(inspection=await ctx.exec(then, short=True))
                 return written
-            _, sent_bytes = await put_content(path, content, mode, ctx, old=found)
+            _, sent_bytes = await put()
         finish += permissions.apply_script(path)
         error = f"cannot set the permissions of {path}"
         answer = await run_and_inspect(finish, inspection, ctx, error=error, short=True)

@@ -41,6 +41,10 @@ class SourceWatch:
         self._first_seen.clear()
         self._changed.clear()
 
+    def is_outdated(self) -> bool:
+        """Return whether a file that was read has changed since."""
+        return any(current_signature(path) != seen for path, seen in self._first_seen.values())
+
     def any_saved_after(self, moment: float) -> bool:
         """Return whether a source, as it was first noted, is newer than this Unix time."""
         times = [saved_at(signature) for _, signature in self._first_seen.values()]

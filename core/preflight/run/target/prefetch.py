@@ -9,6 +9,9 @@ the results of an earlier batch, or in the *next checks*, which have travelled w
 - All, if the task was skipped, or needed nothing but a batchable check.
 - After a change: the checks that travelled with it, and the results outside its
   :attr:`CheckResult.footprint`. In practice, those are new files, new folders and registry values.
+- After a change, even a command: the results that :attr:`CheckResult.survives_changes`, unless the
+  change names their path. Their own apply tests them. After one has failed that test, none are
+  kept, since each such failure costs two round trips.
 - After a handler that a dry run only reports: the results that do not depend on which changes the
   dry run has left unapplied.
 - None after anything else, such as a wait, a user's ``read_only`` command or a failure. A barrier
@@ -94,12 +97,16 @@ class CheckPrefetcher:
         self._max_batch_size = MAX_BATCH  # 0 once a batch has failed, which ends prefetching
         self._used = 0  # how many tasks have used their results from the last batch
         self._footprints: dict[int | None, list[Touch]] = {}  # of the task that was checked last
+        self._resources: dict[int | None, list[Touch]] = {}  # those that this task has named
+        self._keeps_survivors = True  # false once an apply has found its check outdated
         self._next_checks: NextChecks | None = None  # the checks that travel with a change
         self._carrier = -1  # the task with whose change they travel
 
     def take_inputs(self, index: int) -> TaskInputs | None:
         """Hand over the inputs of a task, if they have been resolved before its turn."""
         inputs = self._resolved.pop(index, None)
+        if inputs is not None and self._survives(index) and inputs.source_watch.is_outdated():
+            del self._prefetched[index]
         if inputs is not None and index not in self._prefetched:
             inputs.source_watch.reset()  # an earlier task may have built a source since
         return inputs
@@ -110,7 +117,8 @@ class CheckPrefetcher:
         All answers are discarded after a command, wait, plugin or handler has run, even if it ended
         ``ok``, and after a task with ``barrier``, even if it was skipped. A change or a failure in
         an apply discards them too, with one exception: if the task only created a file or folder,
-        or set registry values, the checks that found other such work stay valid.
+        or set registry values, the checks that found other such work stay valid. Checks of plain
+        new paths also outlast other changes, because their applies test them again.
 
         A handler that a dry run only reports has not run. It does add to the unapplied changes, so
         the checks that depend on those are repeated.
@@ -118,6 +126,9 @@ class CheckPrefetcher:
         spec = self._plan.tasks[index]
         self._awaited_results.discard(spec.key)
         is_apply = self._is_apply
+        if task_run.had_outdated_check:
+            self._keeps_survivors = False
+            self._prefetched.clear()
         # A failed or cancelled task may have changed anything.
         if is_apply and status not in ("ok", "changed", "skipped"):
             self.invalidate()
@@ -145,10 +156,18 @@ class CheckPrefetcher:
         self._due_commands.update(
             index for index, results in self._prefetched.items() if self._is_due(index, results)
         )
+        named = self._resources.get(changed_index, [CHANGES_ANYTHING])
+
+        def is_outdated(index: int, result: CheckResult) -> bool:
+            if self._keeps_survivors and self._survives(index):
+                paths = [Touch("reads", resource) for resource in result.resources]
+                return any(overlaps(change, path) for change in named for path in paths)
+            return any(overlaps(change, result.footprint) for change in changes)
+
         self._prefetched = {
             index: results
             for index, results in self._prefetched.items()
-            if not any(overlaps(change, each.footprint) for change in changes for each in results)
+            if not any(is_outdated(index, each) for each in results)
         }
         # Make the next batch smaller, since another change would waste its results too. The size
         # grows again with each batch that is sent.
@@ -207,6 +226,7 @@ class CheckPrefetcher:
         if isinstance(outcome, PreflightError):
             raise outcome
         self._footprints[index] = [outcome.footprint]
+        self._resources = {index: _named_changes([outcome])}
         if index in self._due_commands and not outcome.needs_change:
             self._due_commands.clear()  # an earlier change may have satisfied the others too
         return outcome
@@ -217,6 +237,7 @@ class CheckPrefetcher:
         """Return the outcomes of some items, or ``None`` if they must be checked one by one."""
         earlier = self._footprints.get(index, [])
         self._footprints = {index: [CHANGES_ANYTHING]}  # unless all checks succeed
+        named, self._resources = self._resources.get(index, []), {}
         outcomes: Sequence[Outcome] | None = self._prefetched.pop(index, [])
         # A check that is repeated after a failure must look at the target again.
         is_known = len(outcomes) == len(batch) and not any(each.ctx.after_failure for each in batch)
@@ -232,6 +253,7 @@ class CheckPrefetcher:
             outcomes = await self._check_with_upcoming(index, batch)
         if outcomes and len(results := _results(outcomes)) == len(batch):
             self._footprints[index] = earlier + [result.footprint for result in results]
+            self._resources[index] = named + _named_changes(results)
         return outcomes
 
     async def _check_marked(
@@ -258,7 +280,11 @@ class CheckPrefetcher:
         Return the outcomes of the task's own checks, or ``None`` if they must be checked one by
         one.
         """
-        self._prefetched.clear()
+        self._prefetched = {
+            position: results
+            for position, results in self._prefetched.items()
+            if position > index and self._survives(position)
+        }
         self._postponed.clear()
         self._depend_on_unapplied.clear()
         self._used = 0
@@ -341,6 +367,8 @@ class CheckPrefetcher:
             spec = self._plan.tasks[position]
             if spec.barrier:  # even one that this target skips
                 return
+            if self._survives(position):  # its change will outdate most later checks
+                return
             # If a handler is triggered, ``task_ended`` decides which answers outlast it.
             if spec.key in self._plan.skipped_by_tag or spec.on_change:
                 continue
@@ -390,6 +418,11 @@ class CheckPrefetcher:
         is_command = self._context.module_inputs(self._plan.tasks[index].module).is_command
         return is_command and any(result.needs_change for result in results)
 
+    def _survives(self, index: int) -> bool:
+        """Return whether a task has results, and its apply will test each of them."""
+        results = self._prefetched.get(index)
+        return bool(results) and all(result.survives_changes for result in results)
+
     def _has_its_results(self, spec: TaskSpec) -> bool:
         return self._awaited_results.isdisjoint(spec.reads)
 
@@ -400,7 +433,8 @@ class CheckPrefetcher:
         return self._has_results_after(index) and self._is_reported_handler(self._plan.tasks[index])
 
     def _has_results_after(self, index: int) -> bool:
-        return any(position > index for position in self._prefetched)
+        """Return whether there are results that a new batch would discard."""
+        return any(each > index and not self._survives(each) for each in self._prefetched)
 
     def _is_reported_handler(self, spec: TaskSpec) -> bool:
         """Return whether a dry run reports this handler without running or waiting for anything.
@@ -442,6 +476,15 @@ class _WatchedChanges(Collection[Touch]):
 
 def _results(outcomes: Iterable[Outcome]) -> list[CheckResult]:
     return [outcome for outcome in outcomes if isinstance(outcome, CheckResult)]
+
+
+def _named_changes(results: Iterable[CheckResult]) -> list[Touch]:
+    """Return the changes that checks have named. A plain new folder leaves its content missing."""
+    return [
+        Touch("writes" if result.survives_changes else "edits", resource)
+        for result in results
+        for resource in result.resources
+    ]
 
 
 def _note(noisy: set[int], position: int, *_message: object) -> None:

@@ -24,5 +24,5 @@ async def run_builtin(
             ctx.run.machine, check.resources, ctx.report_progress, partial(waits.waiting, "lock")
         ) as had_to_wait:
             state = check.state if check.reusable and not had_to_wait else None
-            await module.apply(args, replace(ctx, checked_state=state))
+            await module.apply(args, replace(ctx, checked_state=state, may_check_again=False))
     return check

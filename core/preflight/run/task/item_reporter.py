@@ -100,8 +100,10 @@ class SingleReporter:
                 self._status, self._reason = "skipped", Reason.NOT_APPLICABLE
             if result.message:
                 self._message, self._facts = result.message, result.message_facts
-            if result.check is not None:
-                self._report.changes = self._ctx.visible_changes(result.check)
+        if result.check is not None:
+            self._report.changes = self._ctx.visible_changes(result.check)
+            if not result.check.needs_change:
+                self._report.forget_upload(result.index)
 
     def end_phase(self) -> None:
         if self._failure is not None:

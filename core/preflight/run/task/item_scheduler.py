@@ -51,6 +51,7 @@ class CheckedItem(NamedTuple):
     reusable_state: object = None
     may_be_outdated: bool = False
     outdates_shells: bool = False
+    may_predate_changes: bool = False  # see CheckResult.survives_changes
 
 
 class Turn(NamedTuple):
@@ -120,6 +121,11 @@ class ItemScheduler:
         """Pass each item to ``apply_turns`` in its turn, or else ``report`` its result."""
         for window in self._windows(to_apply, report):
             await self._apply_each(window, apply_turns)
+
+    def add_resources(self, item: Item, resources: Sequence[Resource]) -> None:
+        """Note the resources that the second check of an item has found."""
+        effects = self._effects_of(item.args).with_resources(resources)
+        self.outdates_shells |= effects.outdates_shells
 
     def _guard_command(self, index: int, args: dict[str, object]) -> None:
         """Raise if the item's command has a blank part in a path. A mere warning is given once."""
@@ -232,6 +238,7 @@ class ItemScheduler:
             reusable_state=None if predecessors else self._keep_state(result),
             may_be_outdated=bool(predecessors) or may_be_created,
             outdates_shells=declared.with_resources(resources).outdates_shells,
+            may_predate_changes=result.check is not None and result.check.survives_changes,
         )
         return replace(result, provisional=bool(predecessors))
 

@@ -109,6 +109,8 @@ class LoopReporter:
         """Report an apply. The result of an item that was checked again carries that check."""
         index, second_check = result.index, result.check
         self._needs_restart[index] = result.needs_restart
+        if second_check is not None and not second_check.needs_change:
+            self._report.forget_upload(index)
         planned = self._planned.pop(index, [])
         message, facts = result.message, result.message_facts
         if result.failure is not None:

@@ -11,19 +11,25 @@ The ``review`` binds and approves, the ``journal`` saves what a later run must k
 ``reporter`` turns the results into events, which is where a loop differs from a single task.
 Commands and the batches of a plugin's loop take no lock. ``sshd`` undoes an apply after which
 the SSH server would not start.
+
+An apply that takes over the state from its check may first test that its path is still as it was
+seen. If it is not, the item is checked again, and then applied as that second check says.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, cast
 
 import msgspec
 from msgspec.structs import replace
 
+from preflight.errors import PreflightError
 from preflight.events import Status
 from preflight.interfaces.module import (
+    CheckResult,
     Item,
     ItemResult,
     Module,
@@ -32,8 +38,10 @@ from preflight.interfaces.module import (
     apply_item,
     check_item,
 )
+from preflight.interfaces.resources import path_of
 from preflight.interfaces.sudo import KeepsSudoShells
 from preflight.interfaces.target import NextChecks
+from preflight.interfaces.transfers import OutdatedCheckError
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.task_review import TaskReview
 from preflight.run.task.item_reporter import ItemReporter
@@ -71,6 +79,8 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     to_apply: set[int] = set()
     """The indexes of the items that the check has passed on to the apply."""
     changed: set[int] = set()
+    outdated: set[int] = set()
+    """The indexes of the items whose apply has found a difference from their check."""
 
     async def run(self) -> Status:
         await self.review.bind(self.ctx)
@@ -180,7 +190,28 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
                 return
             if not had_to_wait and self.review.may_reuse_check:
                 ctx = replace(ctx, checked_state=checked.reusable_state)
-            await self.apply_one(item, checked, self.module, ctx, self.applied, may_be_last=True)
+            await self._apply_unless_outdated(item, checked, ctx)
+
+    async def _apply_unless_outdated(
+        self, item: Item, checked: CheckedItem, ctx: TaskContext
+    ) -> None:
+        """Apply an item, and start again from its check if its path has changed since then."""
+        apply = partial(
+            self.apply_one, item, module=self.module, report=self.applied, may_be_last=True
+        )
+        if checked.may_be_outdated or ctx.review.is_enforced or not ctx.is_remote:
+            await apply(checked, ctx=ctx)
+            return
+        # Without its state, nothing could test a check that is older than other changes.
+        has_state = ctx.checked_state is not None
+        if has_state or not checked.may_predate_changes:
+            with suppress(OutdatedCheckError):
+                await apply(checked, ctx=replace(ctx, may_check_again=has_state))
+                return
+        # This attempt has no precondition, so a file that keeps changing is no failure.
+        self.outdated.add(item.index)
+        self.journal.untouched.add(item.index)
+        await apply(checked._replace(may_be_outdated=True), ctx=ctx)
 
     async def apply_one(
         self,
@@ -197,12 +228,18 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         if checked.may_be_outdated or self.review.must_retest_guard:
             result = await check_item(item, module, replace(ctx, checked_state=None))
             second_check = result.check
+            if result.failure is not None and item.index in self.outdated:
+                result.failure.has_changed = False
+                result = replace(result, check=CheckResult(needs_change=False))  # without a diff
             if second_check is None or not second_check.needs_change:
                 report(replace(result, changed=False))
                 return
             state = second_check.state  # read under the lock, so it is current
-            if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
-                report(ItemResult(index=item.index, failure=error))
+            error = ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index)
+            if error is None and item.index in self.outdated:
+                error = await self._guard_resources(item, second_check)
+            if error is not None:
+                report(ItemResult(index=item.index, failure=error, check=second_check))
                 return
         next_checks = self.next_checks(ctx) if may_be_last else None
         self.journal.untouched.discard(item.index)
@@ -213,6 +250,16 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             lambda result: report(replace(result, check=result.check or second_check)),
             in_loop=self.items.is_loop,
         )
+
+    async def _guard_resources(self, item: Item, check: CheckResult) -> PreflightError | None:
+        """Prepare for the resources of a second check. A new link may lead to a file of sshd."""
+        self.scheduler.add_resources(item, check.resources)
+        try:
+            for path in map(path_of, check.resources):
+                await self.sshd.before_write(path)
+        except PreflightError as exc:
+            return exc
+        return None
 
     def next_checks(self, ctx: TaskContext) -> NextChecks | None:
         """Return the checks of later tasks, if no item of this task waits for its turn."""

@@ -164,6 +164,11 @@ class TaskReport:
     def record_still_pending(self) -> None:
         self._is_still_pending = True
 
+    def forget_upload(self, index: int) -> None:
+        """Note that a second check has found nothing to send for an item."""
+        for sizes in (self.to_send_bytes, self.to_update_bytes, self.to_save_bytes):
+            sizes.pop(index, None)
+
     def record_sent(self, size: int) -> None:
         self._sent_bytes += size
 

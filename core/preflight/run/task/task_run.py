@@ -357,6 +357,11 @@ class TaskRun:
         return self._pipeline is not None and bool(self._pipeline.to_apply)
 
     @property
+    def had_outdated_check(self) -> bool:
+        """Whether an apply has found its path changed since the check."""
+        return self._pipeline is not None and bool(self._pipeline.outdated)
+
+    @property
     def is_empty_loop(self) -> bool:
         return self._inputs.items.is_loop and self.has_started and not self._inputs.items.indexes
 

@@ -18,7 +18,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from preflight.errors import TargetError
-from preflight.interfaces.transfers import current_meter
+from preflight.interfaces.transfers import CHECK_OUTDATED, OutdatedCheckError, current_meter
 from preflight.scripting.posix import (
     CHECK_SIZE,
     COMMIT,
@@ -224,7 +224,7 @@ TAKE_THEN = (
 It exits with ``NO_HEAD`` if the target has no ``head`` that counts bytes.
 """
 
-TAKEN = (0, ONLY_WRITTEN, LATE)
+TAKEN = (0, ONLY_WRITTEN, LATE, CHECK_OUTDATED)
 """The exit codes with which :data:`TAKE_THEN` has read all the data that it asked for."""
 
 COMMIT_THEN = COMMIT + _THEN
@@ -349,6 +349,8 @@ def read_variables(path: str, limit_bytes: int | None) -> dict[str, str]:
 
 def check_exit(code: int | None, stderr: bytes, verb: str, path: str) -> None:
     """Raise :class:`TargetError` if a file script failed, and pass on its warnings."""
+    if code == CHECK_OUTDATED and current_meter().precondition:
+        raise OutdatedCheckError
     if code != 0:
         expect_no_lockout(path, stderr)
         # The reason comes last, as in "cat: /x: No such file or directory".

@@ -115,6 +115,7 @@ class Files:
         script = WRITE_THEN
         if content and self._shell.has_printf and not (env["TEXT"] or env["Z"]):
             script, env["TEXT"] = DECODE_THEN, base64.encodebytes(content).decode()
+        script = current_meter().precondition + script
         command = Command(script + then, env, b"" if env["TEXT"] else content, short=True)
         return await self._replace(command, upload.path, checks)
 
@@ -139,7 +140,8 @@ class Files:
         err = LineReader("err", None, _OUTPUT_BYTES)
         feeder = ShellFeeder(upload, self._connections.upload_pace, Lease(self._shell.clock))
         variables = {**env, "N": str(upload.size), "DEADLINE": feeder.lease.deadline}
-        command = Command(TAKE_THEN + then, variables, short=True, codes_after_data=TAKEN)
+        script = current_meter().precondition + TAKE_THEN + then
+        command = Command(script, variables, short=True, codes_after_data=TAKEN)
         temporary = posixpath.join(posixpath.dirname(upload.path), env["T"])
         upload.announce_size()
         self._shell.temporary_paths.add(temporary)
@@ -196,7 +198,7 @@ class Files:
         commands = iter([script_command(script, {**env, "DEADLINE": lease.deadline}, upload)])
         async with self._cleanup(Command(DISCARD, env), on_unconfirmed_cancel) as register:
             register(posixpath.join(posixpath.dirname(upload.path), env["T"]))
-            prepare = Command(PREPARE, env, short=True)
+            prepare = Command(current_meter().precondition + PREPARE, env, short=True)
             try:
                 await self._stream(upload.path, commands, on_exit, prepare, on_stdout=out.feed)
             except TargetError as exc:
