@@ -40,6 +40,7 @@ SMALL_RUNS = {
     "many_folders": "--folders 20",
     "line_loops": "--unchanged 3 --checked 20 --applied 10",
     "masking": "3",
+    "mixes": f"{PREFLIGHT} {PREFLIGHT} --targets 2 --rounds 1",
     "one_command": f"{PREFLIGHT} --targets 2 --delays 2 --rounds 1",
     "output_keys": "--targets 4 --lines 100",
     "page_keeper": "labwc",
