@@ -442,7 +442,7 @@ def test_prometheus_reads_the_status(site, server):
     families = [*text_string_to_metric_families(site.run("status", "--output", "prometheus"))]
     assert {(family.type, bool(family.documentation)) for family in families} == {("gauge", True)}
     documented = re.findall(
-        r"^\| `(preflight_\w+)`", (ROOT / "docs/reference/watching.md").read_text(), re.M
+        r"^\| `(preflight_\w+)`", (ROOT / "docs/guides/watch.md").read_text(), re.M
     )
     assert sorted(family.name for family in families) == sorted(documented)
     values = {
