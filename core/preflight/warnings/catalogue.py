@@ -507,7 +507,7 @@ class Warn(WarningName):
 
     - Without `.preflight/state`, a later run may not know about a pending restart.
     - An apply is missing from `preflight changes` until you [repair the
-      list](../guides/changes.md#repair-the-change-list). This case never fails a run.
+      list](runs.md#repair-the-change-list). This case never fails a run.
     - The file for `--trace-wire` is incomplete.
     - A machine cannot record which Git-ignored files you applied.
 

@@ -180,7 +180,6 @@ SETUP = {
     "docs/guides/watch.md": """
         echo 'watch: {alerts: {tickets: {command: [tee, ticket.json]}}}' >>preflight.yml &&
         rm players.yml && preflight apply site.yml""",
-    "docs/guides/changes.md": "preflight apply site.yml",
     "docs/guides/ci.md": """
         sed -i 's/name: cinema,/& out_of_service: repair,/' preflight.yml &&
         sed -i '/^targets:/d; /List the folder/,$d' site.yml &&
