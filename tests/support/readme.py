@@ -17,7 +17,7 @@ def run(folder, line, code=0):
 
 def write_project(folder, machines):
     """Write the README's files, with as many of its hosts as there are machines."""
-    hosts, playbook = blocks("README.md", "yaml")
+    hosts, playbook = blocks("README.md", "yaml")[:2]
     hosts = "".join(hosts.splitlines(keepends=True)[: 1 + len(machines)])
     for number, machine in enumerate(machines, 10):
         login = f"127.0.0.1, port: {machine.port}, private_key: {machine.key}, timeout: 5m"

@@ -65,7 +65,7 @@ def test_a_file_named_hosts_gets_a_hint_that_works(tmp_path):
 
 def test_project_of_the_readme_is_valid_with_a_stored_password(tmp_path):
     preflight(tmp_path, "init")
-    hosts, playbook = blocks("README.md", "yaml")
+    hosts, playbook = blocks("README.md", "yaml")[:2]
     login, sudo = re.findall(r"`([^`]+secret:login}?)`", (ROOT / "README.md").read_text("utf-8"))
     write_block(tmp_path, re.sub(r"192[.\d]+", f"127.0.0.1, {login}, {sudo}", hosts))
     write_block(tmp_path, playbook)

@@ -50,6 +50,7 @@ EXCLUDED = {
     r"preflight exec .* journalctl .*": "needs systemd",
     r"sudo systemctl restart preflight-slides.service": "see test_unattended.py",
     r"PYTHONPATH=.* uv run .*": "needs a package registry; see plugins/test_testing_recipe.py",
+    r"preflight apply roles\.yml": "see jobs/test_ansible_guide.py",
     r"uv run pytest": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",
     r"uv tool install --python .*": "is for a Mac, and downloads a Python",

@@ -53,8 +53,8 @@ def _own_project(folder, text):
     "quick",
     "docs/guides/devices.md-1",
     "docs/reference/windows-actions.md-0",
-    "docs/start/ansible.md-5",
-    "docs/start/ansible.md-7",
+    "docs/start/ansible.md-4",
+    "docs/start/ansible.md-6",
 )
 @pytest.mark.parametrize(("page", "text"), PLAYBOOKS)
 def test_playbook_gets_no_warning(museum, tmp_path, page, text):

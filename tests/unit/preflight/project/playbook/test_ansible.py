@@ -36,9 +36,14 @@ def test_each_module_gets_one_hint(tmp_path, head):
         assert hint in line
 
 
-def test_manual_lists_every_name():
-    page = (Path(__file__).parents[5] / "docs/start/ansible.md").read_text(encoding="utf-8")
-    assert [name for name in MODULE_HINTS | KEYWORD_HINTS if f"`{name}`" not in page] == []
+def test_validate_explains_every_name_in_a_task_file(tmp_path):
+    """The manual sends its readers to ``validate``, instead of listing these hints."""
+    # A name that is also a built-in module, such as ``package``, gets its hint from its params.
+    hints = [name for name in MODULE_HINTS | KEYWORD_HINTS if name not in BUILTINS]
+    site = Site(tmp_path)
+    site.write("roles/web/tasks/main.yml", "".join(f"- {name}: {{}}\n" for name in hints))
+    output = site.run("validate", "roles/web/tasks/main.yml", code=2)
+    assert [name for name in hints if f"{name!r} is from Ansible: " not in output] == []
 
 
 def snippets(hints):
