@@ -1,4 +1,4 @@
-"""Compare ``exec -- true`` on many SSH machines with pyinfra's ``exec``.
+"""Compare ``exec --read-only -- true`` on many SSH machines with pyinfra's ``exec``.
 
 Run ``python -m tests.bench.one_command PREFLIGHT``, with the command of an installed package.
 pyinfra is found as in ``fleet.py``. One OpenSSH server plays all targets. Both tools use their
@@ -49,7 +49,8 @@ def main() -> int:
     if reason := sshd_skip_reason():
         sys.exit(reason)
     print(f"{args.targets} targets, {os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}")
-    commands = {"preflight": [str(args.preflight.absolute()), "exec", "-t", "all", "--", "true"]}
+    question = ["exec", "--read-only", "-t", "all", "--", "true"]
+    commands = {"preflight": [str(args.preflight.absolute()), *question]}
     if pyinfra := find_program("pyinfra"):
         commands["pyinfra"] = [pyinfra, "-y", "inventory.py", "exec", "--", "true"]
     else:
