@@ -618,6 +618,8 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
     ``root`` requires administrative privileges. ``remote`` forbids running on the controller.
     ``batchable`` means that the check is one short script whose result stays valid until the target
     is changed, so the runner may prefetch it; a function decides by a task's params.
+    ``replayable`` means that a check which is not batchable neither waits nor runs a user's
+    command, so a rollout may reuse the target's answers to it.
     ``needs_elevation`` takes the module's name and a task's params, and returns whether a local
     Windows run must be elevated.
     """
@@ -626,6 +628,7 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
     root: bool = False
     remote: bool = False
     batchable: bool | Callable[[Args], bool] = False
+    replayable: bool = False
     needs_elevation: Callable[[str, Args], bool] | None = None
     elevates: Callable[[], bool] = lambda: False  # whether a plugin supports become
 

@@ -113,6 +113,8 @@ class Builtin(NamedTuple):
     """Whether the targets of one process share files on the controller. Params are unrendered."""
     spares_owned_files: bool = False
     """Whether it copies a folder, except for other tasks' files: see ``Effects.owns_file``."""
+    manages_service: bool = False
+    """Whether its tasks decide which services are watched: see ``plan/watched_services.py``."""
     always_changes: Callable[[Args], bool] | None = None
     """Whether a task is pending again right after its apply. Some params may be unrendered."""
     health_defaults: Mapping[str, object] = {}

@@ -90,7 +90,7 @@ class AssertModule:
 BUILTIN = Builtin(
     AssertParams,
     AssertModule(),
-    Requirements(runtimes=WITH_DEVICES),
+    Requirements(runtimes=WITH_DEVICES, replayable=True),
     _bind,
     category="checks",
     effects=no_effects,

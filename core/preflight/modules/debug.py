@@ -78,7 +78,7 @@ class DebugModule:
 BUILTIN = Builtin(
     DebugParams,
     DebugModule(),
-    Requirements(runtimes=WITH_DEVICES),
+    Requirements(runtimes=WITH_DEVICES, replayable=True),
     _validate,
     category="checks",
     effects=no_effects,

@@ -855,6 +855,7 @@ BUILTIN = Builtin(
     category="system",
     effects=_effects,
     intent=_intent,
+    manages_service=True,
     always_changes=_always_changes,
     elevation=ALWAYS,
     lint=_lint,

@@ -573,7 +573,7 @@ def _guards_others_files(args: Args) -> bool:
 BUILTIN = Builtin(
     SyncParams,
     ByRuntime(SyncModule(), "sync"),
-    Requirements(runtimes=EVERYWHERE),
+    Requirements(runtimes=EVERYWHERE, replayable=True),
     validate=_bind,
     stages=True,
     sources=SourceParams(

@@ -52,6 +52,9 @@ class PlannedModule(Protocol):
     @property
     def spares_owned_files(self) -> bool: ...
 
+    @property
+    def manages_service(self) -> bool: ...
+
     def owns_file(self, args: Mapping[str, object]) -> bool: ...
 
 
@@ -188,8 +191,8 @@ def plan(
         """Return the part of a plan that all hosts with these tasks share."""
         selected = selected_keys(tasks)
         checks = [task for task in tasks if task.is_health and task.key in selected]
-        services = [task for task in tasks if task.module == "service" and not task.is_health]
-        services = services if "service" in builtins else []  # a plugin may replace the module
+        built_in = (task for task in tasks if task.module in builtins and not task.is_health)
+        services = [task for task in built_in if builtins[task.module].manages_service]
         watching = [
             task
             for task in services

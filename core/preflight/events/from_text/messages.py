@@ -22,6 +22,7 @@ _EARLIER_WORDING = {
 
 COMMAND_MODULES = ("shell", "powershell")
 """The modules that run a user's command. A record has only the name of a task's module."""
+SERVICE_MODULE = "service"
 
 
 def fill(event: AnyEvent) -> AnyEvent:

@@ -25,7 +25,7 @@ from preflight.events import (
     TaskStarted,
     decode,
 )
-from preflight.events.from_text.messages import COMMAND_MODULES
+from preflight.events.from_text.messages import COMMAND_MODULES, SERVICE_MODULE
 from preflight.history.changes.rows import (
     SETTINGS_PREFIX,
     Apply,
@@ -164,7 +164,7 @@ def _is_command(started: RunStarted) -> bool:
 def _describe_command(task: _Task) -> ChangedTask:
     """The task's name is the command line or a module. In old records, its key is made from it."""
     described = describe_command(program_of(task.name), task.outcome or "interrupted")
-    if task.module == "service" and task.changes:
+    if task.module == SERVICE_MODULE and task.changes:
         described = described._replace(name=_name_service_change(task.changes))
     if task.module not in COMMAND_MODULES and (paths := _summarize(task.changes)):
         return described._replace(summary=f"{described.summary}; {paths}")

@@ -275,7 +275,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def swaps_own_folder(self) -> bool:
         """Whether this is the step in which a built-in action updates its app's folder."""
-        return self.module == "sync" and "app" in self.params and self.builtin_action is not None
+        return "app" in self.params and self.builtin_action is not None
 
     @property
     def playbook_file(self) -> Path:

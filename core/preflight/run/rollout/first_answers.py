@@ -34,7 +34,6 @@ from preflight.run.task.check_batching import can_batch
 T = TypeVar("T")
 
 MAX_AGE_S = 60.0
-_OTHER_READERS = ("assert", "debug", "sync")  # their checks are not batched
 
 
 class _Request(NamedTuple):
@@ -115,4 +114,7 @@ class FirstAnswers:
 
 def only_reads(spec: TaskSpec, context: TargetContext) -> bool:
     """Return whether a task's check neither waits nor runs anything but our own scripts."""
-    return can_batch(spec, context) or (spec.module in _OTHER_READERS and not spec.retries)
+    if can_batch(spec, context):
+        return True
+    is_built_in = not context.modules.is_plugin(spec.module)
+    return is_built_in and not spec.retries and context.modules.requires(spec.module).replayable

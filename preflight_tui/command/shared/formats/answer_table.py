@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TextIO
 
+from preflight.errors import Problem
 from preflight.events import (
     Diagnostic,
     Event,
@@ -14,7 +15,7 @@ from preflight.events import (
 )
 from preflight_tui.command.shared.formats.spreadsheet import Lines, encode_csv
 from preflight_tui.command.shared.formats.task_names import TaskNames
-from preflight_tui.command.shared.terminal.printing import print_error
+from preflight_tui.command.shared.terminal.printing import show_warning
 from preflight_tui.views.results.answers import KEPT_CHARS, Answer, Answers
 from preflight_tui.views.results.warnings import Warnings
 from preflight_tui.views.text.sanitize import plain_output
@@ -64,7 +65,7 @@ class AnswerTable:
         self._out.buffer.write(encode_csv(_COLUMNS, self._rows.values()))
         self._out.buffer.flush()
         for warning in self._warnings:
-            print_error(f"warning: {warning.describe()}")
+            show_warning(Problem(warning.describe()))
 
 
 def _output_cells(answer: Answer, run_id: str) -> dict[str, object]:
