@@ -212,7 +212,6 @@ case $1 in
   remove) remove ;;
   show-page) show_page ;;
   remove-page) remove_page ;;
-  warn-of-consoles) find_rivals ;; # a check by 0.18.0 or earlier would fail without it
   before-session) lock_console ;;
   after-session) ! systemctl list-jobs $unit | grep -qw stop || unlock_console ;; # but not for a restart
   *) die "this script is for preflight/linux-kiosk: use 'systemctl stop|start preflight-kiosk'" ;;
