@@ -323,7 +323,13 @@ printf '%s\\000' {listed} | ({_digests_script(path, names, _EACH_DIGEST, flush=T
         # The tools report relative names, so the error has to name their folder.
         script = f"folder=\n(trap 'printf %s \"$folder\"' EXIT{script}flush -f . || :)"
         result = await self._exec(script + then)
-        expect(result, f"cannot update {result.text or dest.root}", prefer=("./",))
+        try:
+            expect(result, f"cannot update {result.text or dest.root}", prefer=("./",))
+        except ModuleError as exc:
+            if not steps.moves:
+                raise
+            message = f"{exc.message}; some of the new files may already be in place"
+            raise ModuleError(message, exc.reason) from None
         return result
 
     async def commit_file(self, path: str, staging: str, part: Part, mode: int | None) -> None:

@@ -394,7 +394,9 @@ async def test_failed_step_names_its_folder(bench, dest, task, monkeypatch):
     first_on_path(bench.folder / "bin", monkeypatch)
     with pytest.raises(ModuleError) as caught:
         await bench.apply("sync", **task)
-    assert caught.value.message == f"cannot update {dest}/old: ./film is busy"
+    problem = f"cannot update {dest}/old: ./film is busy"
+    assert caught.value.message == f"{problem}; some of the new files may already be in place"
+    assert len(os.listdir(dest)) > 1
 
 
 async def test_dangling_link_in_the_source_is_named_as_one(bench):
