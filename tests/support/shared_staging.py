@@ -8,6 +8,7 @@ import pytest
 from preflight.errors import ModuleError, PreflightError
 from preflight.interfaces.transfers import Transfers
 from preflight.sources.sync_memory import SyncMemory
+from preflight.transfers.posix import PosixFolders
 from tests.support.folders import read_tree, write_tree
 
 FILM = random.Random(1).randbytes(3 * 65536)
@@ -31,6 +32,16 @@ class Team:
             monkeypatch.setenv(name, str(bench.folder / name))
         monkeypatch.setattr(bench.ctx.target, "is_local", False, raising=False)
         monkeypatch.setattr(bench.ctx.target, "put_parts", self._send)
+        stage_archive = PosixFolders.stage_archive
+
+        async def stage_small_files(*args):  # these travel with a script, and not as parts
+            staged = await stage_archive(*args)
+            meanwhile, self.meanwhile = self.meanwhile, None
+            if meanwhile:
+                await meanwhile()
+            return staged
+
+        monkeypatch.setattr(PosixFolders, "stage_archive", stage_small_files)
 
     def checkout(self, name, files):
         folder = write_tree(self.bench.folder / name, {".git/HEAD": b""})

@@ -124,7 +124,7 @@ async def test_a_password_is_never_stored_as_plain_text(
     assert not [path for path in files if PASSWORD.encode() in path.read_bytes()]
 
 
-@pytest.mark.tier("full", "plain")
+@pytest.mark.tier("full", user="plain")
 @pytest.mark.parametrize(("user", "outcome"), [("asks", "kept for sudo"), ("plain", "not kept")])
 async def test_a_new_key_replaces_the_login_password(servers, known_hosts, user, outcome):
     server = servers.isolated("AuthorizedKeysFile .ssh/authorized_keys")
