@@ -152,6 +152,8 @@ class Effects(NamedTuple):
     """The source that decides what it deletes, because it removes what the source does not have."""
     alters_accounts: bool = False
     """Whether it can change what a process gets from its account, such as the groups."""
+    restarts_app: str = ""
+    """The app that it restarts, when it swaps the folder that its first touch names."""
     task: Planned | None = None
     """Whose effects these are. Only ``RunEnvironment.planned_effects`` sets it."""
 

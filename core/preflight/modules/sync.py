@@ -555,6 +555,7 @@ def _effects(args: Args) -> Effects:
         claims=deletion_claims(args),
         may_delete_in=build_folder(args),
         mirrors=mirrored_source(args),
+        restarts_app=str(args.get("app") or "") if dest else "",
     )
 
 

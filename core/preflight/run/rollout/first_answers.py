@@ -95,12 +95,13 @@ class FirstAnswers:
         self._keep(lambda request: request.task != spec.key)
         if not any(each.needs_change for each in results):
             return
-        if not spec.swaps_own_folder:
+        effects = inputs.effects(inputs.items.args(0)) if spec.swaps_own_folder else None
+        if effects is None or not effects.restarts_app:
             self.discard()
             return
         steps = {each.key for each in self._plan.tasks if each.shares_builtin_action(spec)}
-        args = inputs.items.args(0)
-        folder, app = re.escape(str(args["dest"]).rstrip("/")), re.escape(str(args["app"]))
+        folder = re.escape(effects.touches[0].path.rstrip("/"))
+        app = re.escape(effects.restarts_app)
         names_either = re.compile(rf"{folder}|(?<![\w.-]){app}(?![\w.-])").search
         self._keep(lambda request: request.task in steps and not names_either(request.text))
 
