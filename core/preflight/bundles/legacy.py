@@ -33,6 +33,7 @@ from preflight.warnings import Level, Warn
 
 _SYSTEMS = ("windows", "linux", "darwin")
 _RELEASE = re.compile(r"Preflight v?(\d+)\.")
+_PLACEHOLDER = re.compile(r"\{\{((?:(?!\}\}).)*)\}\}", re.DOTALL)
 _FIREWALL_DEFAULTS_OF_2 = {"direction": "inbound", "protocol": "tcp"}
 _WARNING_LEVELS: dict[str, Level] = {
     LITERAL_TAGS: "ignore",  # for Preflight, {% %} and {# #} are text
@@ -223,5 +224,12 @@ def _params(task: _Task, release: int) -> dict[str, object]:
             params["condition"] = "always"
     if task.Module == "firewall_rule" and release >= 2:
         for name, default in _FIREWALL_DEFAULTS_OF_2.items():
-            params[name] = params.get(name) or default
+            params[name] = _with_default(params.get(name), default)
     return params
+
+
+def _with_default(value: object, default: str) -> object:
+    """Return a param that is ``default`` if it is missing, or if its template gives nothing."""
+    if isinstance(value, str) and (placeholder := _PLACEHOLDER.fullmatch(value)):
+        return f"{{{{ ({placeholder[1]}) or {default!r} }}}}"
+    return value or default

@@ -9,6 +9,7 @@ import pytest
 
 from preflight.bundles.unpacking import open_bundle
 from preflight.errors import ConfigError
+from preflight.plan.offline import OfflineRenderer
 from preflight.warnings import Warn
 from tests.support.command import preflight
 
@@ -83,6 +84,17 @@ def test_defaults_are_those_of_the_release(tmp_path, version, fields, is_2):
     ]
     for warning in (Warn.FIREWALL_WIDE_OPEN, Warn.OUTBOUND_LOCAL_PORTS):
         assert not bundle.project.warning_policy.is_error(warning)
+
+
+@pytest.mark.parametrize(("given", "protocol"), [("", "tcp"), (None, "tcp"), ("udp", "udp")])
+@pytest.mark.parametrize("template", ["{{ vars.protocol }}", "{{ true ? vars.protocol : 'any' }}"])
+def test_empty_template_does_not_open_every_protocol(tmp_path, template, given, protocol):
+    rule = task("A", "firewall_rule", {"name": "A", "protocol": template})
+    bundle = open_bundle(write_bundle(tmp_path, [rule]), tmp_path / "state", [], None)
+    (spec,) = bundle.playbook.tasks
+    renderer = OfflineRenderer({"protocol": given}, {})
+    (scope,) = renderer.each_item(spec)
+    assert renderer.value(spec.params["protocol"], scope).value == protocol
 
 
 def test_reboot_of_2_0_asks_for_a_restart(tmp_path):

@@ -129,8 +129,7 @@ def certificates(tmp_path_factory):
     sign by-root root subjectAltName=IP:127.0.0.1
     sign by-issuing issuing subjectAltName=IP:127.0.0.1
     sign for-another root subjectAltName=DNS:films.test
-    sign expired root subjectAltName=IP:127.0.0.1 0
-    sleep 1
+    sign expired root subjectAltName=IP:127.0.0.1 -1
     """
     subprocess.run(["bash", "-ec", script], cwd=folder, check=True, capture_output=True)
     return folder
