@@ -158,7 +158,11 @@ async def _judge(context: TargetContext, state: UnitState, earlier: UnitState | 
     has_crashed |= journal.failed_at > since and state.is_crash(journal.result)
     if not (has_crashed or journal.has_restarts or state.awaits_restart):
         become = become if state.service.user else None
-        has_crashed = await systemd_units.is_next_exit_a_crash(context.target, state, become)
+        result = await systemd_units.await_next_exit(context.target, state, become, STAY_UP_S)
+        if result is None and earlier:  # by the first rule, it has now stayed up long enough
+            problem = f"{state.name} has exited since the last task"
+            raise TargetError(f"{problem}, and its journal does not say whether it crashed")
+        has_crashed = state.is_crash(result or "success")
     if not has_crashed:
         return _Finding(state)
     when = "since the last task" if earlier else "and has not yet stayed up for a minute"

@@ -17,7 +17,6 @@ from preflight.interfaces.target import Become, Target
 from preflight.plan.watched_services import WatchedService
 
 JOURNAL_LINES = 30  # enough for the error of a Node program, which precedes its stack trace
-_NEXT_EXIT_WITHIN_S = 10
 _SEPARATOR = "--- next ---"
 _TERMINATED = "143"  # the exit code with which a shell, Java or npm obeys SIGTERM
 
@@ -213,11 +212,13 @@ def _last_failed_run(lines: list[str]) -> tuple[str, ...]:
     return tuple(lines[starts[-1] :] if starts else lines)
 
 
-async def is_next_exit_a_crash(target: Target, state: UnitState, become: Become | None) -> bool:
-    """Watch a service for some seconds, if no journal says why systemd has restarted it."""
-    script = _PREAMBLE + _variables(state, within=_NEXT_EXIT_WITHIN_S) + _NEXT_EXIT
+async def await_next_exit(
+    target: Target, state: UnitState, become: Become | None, within_s: int
+) -> str | None:
+    """Return the result of a service's next exit, or ``None`` if it keeps running."""
+    script = _PREAMBLE + _variables(state, within=within_s) + _NEXT_EXIT
     result = await target.exec(script, become=become)
-    return state.is_crash(_properties(result.text).get("Result", "success"))
+    return _properties(result.text).get("Result")
 
 
 def _variables(state: UnitState, **numbers: int) -> str:

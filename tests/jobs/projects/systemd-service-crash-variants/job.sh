@@ -32,3 +32,10 @@ mentions 'no font found' echo "$report"
 on lobby ln -sf /bin/false /usr/bin/journalctl
 refused 'has crashed since the last task' roll_out -e "$crash" -e restart=always
 refused 'has not yet stayed up for a minute' preflight health site.yml
+
+# Without a journal, a slow crash loop is still found, and a single exit is not called healthy.
+refused 'has crashed since the last task' roll_out -e 'script=sleep 12; exit 7' -e restart=always --soak 15s
+on lobby systemctl stop player@left # or systemd could start the next script before the task does
+# The exit falls between two checks of the soak, which would otherwise see its cause.
+once='script=[ ! -e /run/crashed ] || exec sleep 1000; touch /run/crashed; sleep 3.5; exit 7'
+refused 'since the last task' roll_out -e "$once" -e restart=always
