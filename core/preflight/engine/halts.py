@@ -1,6 +1,6 @@
 """Open and close halts. A run reads them from this checkout's records, and a rollout writes them.
 
-``docs/reference/rollouts.md`` has the rule, and ``notes/__init__.py`` defines the terms. At its
+``docs/guides/waves.md`` has the rule, and ``notes/__init__.py`` defines the terms. At its
 end, a rollout stores each halt that it has opened or closed in two places: in the note of every
 machine that answered, for other checkouts, and in its ``run_finished`` event, for this checkout.
 """

@@ -320,7 +320,7 @@ class Warn(WarningName):
     """
 
     BROKEN_TARGET_ABSENT = Declared("broken_target_absent", Default.GUARD, Topic.RUNS)
-    """A [halt is open](rollouts.md#open-halts-which-machines-an-apply-changes-after-a-halt) at a
+    """A [halt is open](../guides/waves.md#open-halts-which-machines-an-apply-changes-after-a-halt) at a
     machine that is now offline or not selected. That machine cannot test your fix first, so the
     other machines wait.
 
@@ -482,7 +482,7 @@ class Warn(WarningName):
     """
 
     ROLLOUT_STOPPED = Declared("rollout_stopped", Default.GUARD, Topic.RUNS)
-    """A [halt is open](rollouts.md#open-halts-which-machines-an-apply-changes-after-a-halt), and
+    """A [halt is open](../guides/waves.md#open-halts-which-machines-an-apply-changes-after-a-halt), and
     an apply without waves would change another machine than the one at which the rollout stopped.
     preflight does not touch that machine, and exits with 1. A dry run exits with 1 too.
 
@@ -496,7 +496,7 @@ class Warn(WarningName):
     RUN_OUTDATED = Declared("run_outdated", Default.GUARD, Topic.RUNS)
     """An apply waited for a machine or for its lock, but another apply of the playbook, or an
     edit of a file that it reads, [has made the waiting apply out of
-    date](rollouts.md#machines-that-come-online-late). preflight does not change the machine, and
+    date](../guides/waves.md#machines-that-come-online-late). preflight does not change the machine, and
     fails only if the machine needed a change.
 
     **Fix:** Run the command that the message shows, such as `preflight apply site.yml -t lobby`.

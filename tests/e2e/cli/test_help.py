@@ -313,6 +313,7 @@ def test_a_page_name_shows_that_page_first() -> None:
 MERGED_PAGES = {
     "change-a-password": "secrets",
     "changes": "runs",
+    "rollouts": "waves",
     "watching": "watch",
 }
 """The name of each page that is now a part of another page, and that other page."""

@@ -1,6 +1,6 @@
 """Decide which halts are open, and when a rollout closes one.
 
-``docs/reference/rollouts.md`` has the rule, and ``notes/__init__.py`` defines the terms. An apply
+``docs/guides/waves.md`` has the rule, and ``notes/__init__.py`` defines the terms. An apply
 without waves asks :func:`known_halts` about one machine's note (``run/target/halt_guard.py``), and
 a rollout asks about the notes of all machines that have answered (:class:`RolloutHalts`).
 """
