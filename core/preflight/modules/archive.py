@@ -195,11 +195,11 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
-    """An [app](../apps.md) to restart. The task closes the app after the upload, and starts it
-    again once the files are in place."""
+    """An [app](../../guides/own-app.md) to restart. The task closes the app after the upload, and
+    starts it again once the files are in place."""
     build: bool = False
-    """Treats the source as the [build](../apps.md#update-an-app-to-a-new-build) of `app`, as the
-    actions `linux-app` and `windows-app` do."""
+    """Treats the source as the [build](../../guides/own-app.md#update-an-app-to-a-new-build) of
+    `app`, as the actions `linux-app` and `windows-app` do."""
     encoding: str | None = None
     """The code page of a zip file's [names](#fix-the-encoding-of-file-names-in-an-archive), such as
     `cp850` in Western Europe or `cp932` in Japan."""

@@ -98,7 +98,7 @@ A cancel or a timeout sends SIGTERM to all processes of an unfinished command, a
 second later. A clean-up in a `trap` must finish within that second.
 
 Nothing restarts a background process after a crash or a reboot. For that, make the program a
-[service](service.md), or an [app](../apps.md) if it has a window.
+[service](service.md), or an [app](../../guides/own-app.md) if it has a window.
 
 ## Run scripts and programs on Windows
 

@@ -141,10 +141,11 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
-    """An [app](../apps.md) to close after the upload, and to start once the files are in place."""
+    """An [app](../../guides/own-app.md) to close after the upload, and to start once the files are
+    in place."""
     build: bool = False
-    """Treats the source as the [build](../apps.md#update-an-app-to-a-new-build) of `app`, as the
-    app actions do."""
+    """Treats the source as the [build](../../guides/own-app.md#update-an-app-to-a-new-build) of
+    `app`, as the app actions do."""
     mode: Mode | int | None = None
     """POSIX only: the mode of all files,
     [in octal or symbolic](file.md#write-symbolic-modes-as-for-chmod), but not of the folders. With

@@ -320,9 +320,9 @@ class Warn(WarningName):
     """
 
     BROKEN_TARGET_ABSENT = Declared("broken_target_absent", Default.GUARD, Topic.RUNS)
-    """A [halt is open](../guides/waves.md#open-halts-which-machines-an-apply-changes-after-a-halt) at a
-    machine that is now offline or not selected. That machine cannot test your fix first, so the
-    other machines wait.
+    """A [halt is open](../guides/waves.md#open-halts-which-machines-an-apply-changes-after-a-halt)
+    at a machine that is now offline or not selected. That machine cannot test your fix first, so
+    the other machines wait.
 
     **Fix:** Switch the machine on, select it, or exclude it for one rollout with `-t '!NAME'`.
     """
@@ -482,9 +482,9 @@ class Warn(WarningName):
     """
 
     ROLLOUT_STOPPED = Declared("rollout_stopped", Default.GUARD, Topic.RUNS)
-    """A [halt is open](../guides/waves.md#open-halts-which-machines-an-apply-changes-after-a-halt), and
-    an apply without waves would change another machine than the one at which the rollout stopped.
-    preflight does not touch that machine, and exits with 1. A dry run exits with 1 too.
+    """A [halt is open](../guides/waves.md#open-halts-which-machines-an-apply-changes-after-a-halt),
+    and an apply without waves would change another machine than the one at which the rollout
+    stopped. preflight does not touch that machine, and exits with 1. A dry run exits with 1 too.
 
     **Fix:** Correct or revert the change, and run the rollout command that preflight prints, such
     as `preflight apply site.yml --waves 1,rest`.
@@ -496,8 +496,8 @@ class Warn(WarningName):
     RUN_OUTDATED = Declared("run_outdated", Default.GUARD, Topic.RUNS)
     """An apply waited for a machine or for its lock, but another apply of the playbook, or an
     edit of a file that it reads, [has made the waiting apply out of
-    date](../guides/waves.md#machines-that-come-online-late). preflight does not change the machine, and
-    fails only if the machine needed a change.
+    date](../guides/waves.md#machines-that-come-online-late). preflight does not change the machine,
+    and fails only if the machine needed a change.
 
     **Fix:** Run the command that the message shows, such as `preflight apply site.yml -t lobby`.
     """

@@ -222,7 +222,7 @@ def test_tool_that_ends_before_the_probe_passes_was_no_window(linux, port):
 
 @needs_namespaces
 def test_probe_from_the_manual_notices_a_hidden_window(linux):
-    (recipe,) = [text for text in blocks("docs/reference/apps.md", "yaml") if "xwininfo" in text]
+    (recipe,) = [text for text in blocks("docs/guides/own-app.md", "yaml") if "xwininfo" in text]
     linux.start(["Crystal", "--window"], probe=yaml.safe_load(recipe)["tasks"][0]["with"]["probe"])
     linux.wait_for_status("healthy", 0)
     linux.tell("Crystal.hide")

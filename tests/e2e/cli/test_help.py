@@ -311,6 +311,7 @@ def test_a_page_name_shows_that_page_first() -> None:
 
 
 MERGED_PAGES = {
+    "apps": "own-app",
     "change-a-password": "secrets",
     "changes": "runs",
     "rollouts": "waves",

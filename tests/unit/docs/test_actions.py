@@ -27,7 +27,8 @@ def test_table_is_current(action):
         page = REFERENCE.parent / "internals/helper-actions.md"
     section = page.read_text("utf-8").partition(f"## {action}\n")[2].partition("\n## ")[0]
     if action in ("preflight/linux-app", "preflight/windows-app"):
-        action, section = "preflight/linux-app", (REFERENCE / "apps.md").read_text("utf-8")
+        page = REFERENCE.parent / "guides/own-app.md"
+        action, section = "preflight/linux-app", page.read_text("utf-8")
     advice = f"run: uv run {COMMAND}"
     assert HEADER in section, f"add '## {action}' and the line '{HEADER}' to {page}, and {advice}"
     table = section[section.index(HEADER) :].partition("\n\n")[0].strip()
@@ -44,7 +45,10 @@ def test_both_app_actions_fit_their_shared_table():
 
 
 def test_generator_rewrites_only_the_tables_of_inputs(tmp_path):
-    layout = "# Apps\n\n{}\n\n| input | limit |\n\n## preflight/windows-browser\n\nText.\n\n{}\n"
+    layout = (
+        "## Inputs of linux-app and windows-app\n\n{}\n\n| input | limit |\n\n"
+        "## preflight/windows-browser\n\nText.\n\n{}\n"
+    )
     page = tmp_path / "reference/page.md"
     page.parent.mkdir()
     page.write_text(layout.format(HEADER, f"{HEADER}\n| `removed` | | old |"))

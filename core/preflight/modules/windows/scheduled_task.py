@@ -34,7 +34,7 @@ Stopping a scheduled task kills the program and its child processes, without ask
 their work. `restarted_if_running` does not start a program that is stopped.
 
 A scheduled task counts as running only while the program in `execute` runs. If a program has a
-window and must keep running, deploy it as an [app](../apps.md).
+window and must keep running, deploy it as an [app](../../guides/own-app.md).
 
 ## Change an existing scheduled task
 

@@ -32,7 +32,8 @@ _NOTICE = f"<!-- Generated from the module's source file by: {COMMAND} -->"
 _BLOCK = re.compile(r"<!-- generated: (\w+) -->.*?<!-- end -->", re.DOTALL)
 _SECTION_START = re.compile(r"^(?=##? )", re.MULTILINE)
 _INPUT_TABLE = re.compile(r"^\| input \| default \| description \|(\n\|.*)*", re.MULTILINE)
-_SHARED_TABLES = {"Apps": "preflight/linux-app"}  # it has all the inputs of windows-app too
+# linux-app has all the inputs of windows-app too.
+_SHARED_TABLES = {"Inputs of linux-app and windows-app": "preflight/linux-app"}
 _TYPE_NAMES: dict[type[types.Type], str] = {
     types.StrType: "string",
     types.IntType: "number",
