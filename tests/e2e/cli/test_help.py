@@ -315,6 +315,7 @@ MERGED_PAGES = {
     "change-a-password": "secrets",
     "changes": "runs",
     "rollouts": "waves",
+    "video-player": "kiosk-content",
     "watching": "watch",
 }
 """The name of each page that is now a part of another page, and that other page."""

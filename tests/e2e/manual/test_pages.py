@@ -173,11 +173,10 @@ SETUP = {
         ssh-keygen -q -N "" -f ~/tunnel && preflight secret identity generate --out key.txt &&
         echo rosebud | preflight secret encrypt wifi --from-stdin --identity key.txt
     """,
-    "docs/guides/kiosk-content.md": "mkdir common lobby cafe && touch common/welcome.png",
+    "docs/guides/kiosk-content.md": ADD_FILM,
     "docs/guides/page-for-each-screen.md": "mkdir /tmp/signage",
     "docs/guides/raspberry-pi.md": f"{ADD_FILM} && cp players.yml pi.yml",
     "docs/guides/update-films.md": ADD_FILM,
-    "docs/guides/video-player.md": ADD_FILM,
     "docs/guides/watch.md": """
         echo 'watch: {alerts: {tickets: {command: [tee, ticket.json]}}}' >>preflight.yml &&
         rm players.yml && preflight apply site.yml""",
