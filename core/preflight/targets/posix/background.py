@@ -40,17 +40,23 @@ pf_wait_for_readers() (
 # the group. It then reads the newest pid again, since a daemon may fork and exit in the meantime.
 # If the descriptors of a process are hidden, as after sudo, it counts if it is in the command's
 # session. Without /proc, or if the pids have wrapped around, any process in the group counts.
+# The kernel skips pids that are in use, so the range may also contain this shell, or the SSH server
+# that reads its output. Neither counts. The flags of a descriptor that only reads end in 0.
 #
 # Opening a pipe through /proc gives a new reading end, which prevents SIGPIPE after the SSH server
 # has closed its own. pf_discard_output must not read the end of the command's output, so it first
 # waits for the end of the shell's input. Each cat exits together with the last writer of its pipe.
 RELEASE_OUTPUT = compact(r"""
+pf_only_reads() {
+  { read -r _ && read -r _ pf_flags; } <"${1%/*}info/${1##*/}" && [ -z "${pf_flags##*0}" ]
+}
 pf_may_hold_output() {
-  [ -e "/proc/$2" ] || return 1
+  [ -e "/proc/$2" ] && [ "$2" != $$ ] || return 1
   # A new process may move its descriptors during the first round, or hide them by starting sudo.
   for pf_round in 1 2; do
     for pf_fd in "/proc/$2/fd/"*; do
-      if [ "$pf_fd" -ef /proc/$$/fd/3 ] || [ "$pf_fd" -ef /proc/$$/fd/4 ]; then return 0; fi
+      [ "$pf_fd" -ef /proc/$$/fd/3 ] || [ "$pf_fd" -ef /proc/$$/fd/4 ] || continue
+      pf_only_reads "$pf_fd" || return 0
     done
   done
   [ ! -e "/proc/$2/cwd" ] && read -r pf_stat <"/proc/$2/stat" || return 1

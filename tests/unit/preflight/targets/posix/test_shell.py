@@ -14,6 +14,7 @@ from secrets import token_hex
 import pytest
 
 from preflight.errors import Reason, TargetError
+from preflight.targets.posix.background import RELEASE_OUTPUT
 from preflight.targets.posix.files import WRITE, plain_text
 from preflight.targets.posix.shell import (
     assignment,
@@ -291,3 +292,16 @@ def test_paragraphs_of_short_scripts_are_sent_once(shell: list[str]) -> None:
     stored = {}
     first, second = (operation_text("t", OP, WRITE, short=True, stored=stored) for _ in range(2))
     assert len(second) < len(first) / 4
+
+
+@pytest.mark.parametrize("shell", SHELLS)
+def test_only_another_writer_holds_the_output(shell: list[str]) -> None:
+    """After the pids have wrapped around, a command's pids can surround any older process."""
+    script = """exec 3>&1 4>&2
+    sleep 60 & writer=$!
+    for pid in $PPID $$ $writer; do pf_may_hold_output 2 $pid && echo holds || echo free; done
+    kill $writer
+    """
+    text = (RELEASE_OUTPUT + script).encode()
+    result = subprocess.run(shell, input=text, capture_output=True, timeout=TIMEOUT_S, check=True)
+    assert result.stdout.split() == [b"free", b"free", b"holds"]
