@@ -19,7 +19,7 @@ give each archive its own folder, or set `creates` to skip the comparison.
 ## Differences from tar and unzip
 
 Nothing is ever written outside `dest`. The whole archive is refused if it is [too
-large](../special-cases.md#size-limits-for-archives), or if a path in it is absolute,
+large](../limits.md#size-limits-for-archives), or if a path in it is absolute,
 contains `..`, or leads through a link. If the archive has device files, or links that may point
 outside `dest`, you must list them in `exclude`. For a Windows target, you must list all symbolic
 links in `exclude`.
@@ -33,12 +33,13 @@ links in `exclude`.
 - Hard links become copies. Owners and modification times are not copied.
 - A zip file from macOS may contain a folder `__MACOSX`, and a tar file from macOS may contain files
   whose names start with `._`. To leave these files out, set `exclude: [__MACOSX, "._*"]`.
-- Some names, such as `.git`, are [always excluded](../transfers.md#exclude-files-with-patterns).
+- Some names, such as `.git`, are [always
+  excluded](../../guides/transfers.md#exclude-files-with-patterns).
 
 ## Fix the encoding of file names in an archive
 
-File names must be [legal on the target](../transfers.md#file-names-that-are-not-allowed). In a tar
-file, the names must be in UTF-8.
+File names must be [legal on the target](../../guides/transfers.md#file-names-that-are-not-allowed).
+In a tar file, the names must be in UTF-8.
 
 If letters such as `ä` come out wrong, set `encoding`. Windows Explorer stores names in a character
 set (code page) that depends on its language. Without `encoding`, the task reads the names in
@@ -187,11 +188,11 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     """The number of leading folders to remove: `1` turns `player-2.1/start.sh` into `start.sh`.
     Files outside those folders are left out. A leading `./` counts as a folder."""
     exclude: list[str] = []
-    """[Patterns](../transfers.md#exclude-files-with-patterns) for the files to leave out. Write the
-    patterns without the folders that `strip_components` removes."""
+    """[Patterns](../../guides/transfers.md#exclude-files-with-patterns) for the files to leave out.
+    Write the patterns without the folders that `strip_components` removes."""
     delete: bool = False
-    """[Removes](../transfers.md#delete-files-that-are-no-longer-in-the-source) the files and
-    folders in `dest` that are not in the archive."""
+    """[Removes](../../guides/transfers.md#delete-files-that-are-no-longer-in-the-source) the files
+    and folders in `dest` that are not in the archive."""
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None

@@ -63,7 +63,7 @@ leads to another host, port or scheme, your headers and credentials are never se
 Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 
 If the server compresses the file with gzip, the task [usually decompresses
-it](../special-cases.md#compressed-downloads).
+it](../limits.md#compressed-downloads).
 
 ## Resume an interrupted download
 

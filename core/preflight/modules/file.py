@@ -14,7 +14,7 @@ of these params, an existing file keeps its content, and a missing file is creat
 
 ## Upload a file from the controller
 
-An upload works as described in [Copy folders and large files](../transfers.md).
+An upload works as described in [Copy folders and large files](../../guides/transfers.md).
 
 ## If the file changes between the check and the write
 
@@ -52,7 +52,7 @@ source is executable. For a new directory, it applies the mode to the one that `
 the target's umask, usually 0755.
 
 A few modes [differ from
-`chmod`](../special-cases.md#owners-and-symbolic-modes-of-file).
+`chmod`](../limits.md#owners-and-symbolic-modes-of-file).
 
 ## Validate new content before replacing a file
 

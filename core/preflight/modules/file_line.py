@@ -28,7 +28,7 @@ Sometimes the new line does not match the pattern, as with `like: port=*` and `l
 that case the task replaces all `port=` lines at once, except those that are commented out.
 
 With `after` or `before`, the task [first looks for the old line near that
-position](../special-cases.md#where-file_line-looks-for-the-old-line-near-an-anchor).
+position](../limits.md#where-file_line-looks-for-the-old-line-near-an-anchor).
 
 ## Edit one section of an INI file or sshd_config
 

@@ -39,7 +39,7 @@ again. If you change the protocol of an ICMP rule, the rule is briefly disabled,
 types.
 
 Several rules can have [the same
-name](../special-cases.md#firewall_rule-with-several-rules-of-one-name-on-windows).
+name](../limits.md#firewall_rule-with-several-rules-of-one-name-on-windows).
 `ensure: absent` always removes all rules of that name.
 """
 

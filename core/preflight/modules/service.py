@@ -42,7 +42,7 @@ changes to `backup.service`. Likewise, a task for a socket or path unit notices 
 service that the unit starts.
 
 - A service keeps running its old process until a task with `state: restarted` restarts it.
-- A [timer or socket](../special-cases.md#edited-timers-and-sockets)
+- A [timer or socket](../limits.md#edited-timers-and-sockets)
   uses its new settings at once.
 
 ## Manage Windows services

@@ -13,7 +13,7 @@
 The command runs on every apply. To make the task idempotent, so that it skips the command when the
 work is already done, set `creates` or `unless`. Any exit code other than 0 fails the task. The
 command's standard input is empty. Otherwise it runs [much as it would under
-`ssh`](../special-cases.md#compare-a-task-with-ssh-and-sudo).
+`ssh`](../limits.md#compare-a-task-with-ssh-and-sudo).
 
 ## Write a shell script in a task
 
@@ -53,7 +53,7 @@ A shell such as Bash or Zsh gets the option `-e`, so that it stops at the first 
 `#!/usr/bin/env -S` works on every machine, and expands `${NAME}`.
 
 The script is stored in [a private temporary
-file](../special-cases.md#the-file-of-a-script-with-a--line), so it can start itself
+file](../limits.md#the-file-of-a-script-with-a--line), so it can start itself
 again with `exec "$0"`.
 
 The filter `quote` is only for shells. Pass values to other languages in `args`, and pass secrets

@@ -10,9 +10,9 @@
 ```
 
 `dest` receives the contents of the source, not the folder itself. [Folders and large
-files](../transfers.md) explains deletion, excludes and resuming. Relative
-[links](../transfers.md#links-hidden-macos-files-and-network-shares-as-sources) that stay inside
-`src` arrive as links.
+files](../../guides/transfers.md) explains deletion, excludes and resuming. Relative
+[links](../../guides/transfers.md#links-hidden-macos-files-and-network-shares-as-sources) that stay
+inside `src` arrive as links.
 
 ## Permissions of synced files
 
@@ -129,15 +129,15 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     remote_src: Path_ | None = None
     r"""A folder on the target, or a share such as `\\nas\films`, instead of `src`."""
     exclude: list[str] = []
-    """[Patterns](../transfers.md#exclude-files-with-patterns) for files that the task neither
-    copies nor deletes."""
+    """[Patterns](../../guides/transfers.md#exclude-files-with-patterns) for files that the task
+    neither copies nor deletes."""
     delete: bool = False
     """Removes the files and folders in `dest` that are not in the source. The exception is [files
     that Git ignores and that only a colleague has
-    applied](../transfers.md#protect-git-ignored-videos-when-several-people-apply)."""
+    applied](../../guides/transfers.md#protect-git-ignored-videos-when-several-people-apply)."""
     backup: bool = False
-    """[Moves](../transfers.md#back-up-deleted-and-replaced-files) each deleted or replaced file to
-    the folder `DEST.saved`, where it is kept for 30 days."""
+    """[Moves](../../guides/transfers.md#back-up-deleted-and-replaced-files) each deleted or
+    replaced file to the folder `DEST.saved`, where it is kept for 30 days."""
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None

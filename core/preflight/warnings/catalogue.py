@@ -682,18 +682,18 @@ class Warn(WarningName):
 
     IGNORED_FILES_KEPT = Declared("ignored_files_kept", Default.WARN, Topic.FILES)
     """A `sync` with `delete: true` has kept [Git-ignored
-    files](transfers.md#protect-git-ignored-videos-when-several-people-apply) on the machine,
-    because this checkout has not applied those files. That is normal for a clone without the
-    videos, so preflight prints an informational line instead of a warning. The same line lists the
-    files of the commit that a sparse checkout has left out.
+    files](../guides/transfers.md#protect-git-ignored-videos-when-several-people-apply) on the
+    machine, because this checkout has not applied those files. That is normal for a clone without
+    the videos, so preflight prints an informational line instead of a warning. The same line lists
+    the files of the commit that a sparse checkout has left out.
 
     **Fix:** None is needed, unless you want to delete the files, as the linked section describes.
     """
 
     LFS_POINTER = Declared("lfs_pointer", Default.GUARD, Topic.FILES)
     """The machine needs a file, but the source has only the file's [Git LFS
-    pointer](transfers.md#apply-from-a-clone-that-has-only-git-lfs-pointers). A Git action fails
-    before it switches to a commit whose LFS files it cannot fetch.
+    pointer](../guides/transfers.md#apply-from-a-clone-that-has-only-git-lfs-pointers). A Git action
+    fails before it switches to a commit whose LFS files it cannot fetch.
 
     **Fix:** Run the `git lfs pull` command from the message. For a Git action, install `git-lfs` on
     the machine, and on Windows set the input `lfs: true`.
@@ -755,25 +755,27 @@ class Warn(WarningName):
 
     OLDER_VERSION = Declared("older_version", Default.GUARD, Topic.FILES)
     """Applying your source would undo another checkout's changes to [Git-ignored
-    files](transfers.md#protect-git-ignored-videos-when-several-people-apply) on the machine.
-    preflight leaves the newer files in place, does the rest, and exits with 1. A rollout does not
-    halt.
+    files](../guides/transfers.md#protect-git-ignored-videos-when-several-people-apply) on the
+    machine. preflight leaves the newer files in place, does the rest, and exits with 1. A rollout
+    does not halt.
 
     **Fix:** Get the newer files, for example with `preflight fetch`, and move removed files out of
     your source. First ask whoever applied last, according to `preflight status`: if their change
     was an accident, you may have the only good copy.
 
     A kiosk keeps its whole current site until you [rebuild the
-    site](transfers.md#if-git-ignores-the-whole-source-folder) and apply again.
+    site](../guides/transfers.md#if-git-ignores-the-whole-source-folder) and apply again.
     """
 
     OTHERS_FILES_DELETED = Declared("others_files_deleted", Default.GUARD, Topic.FILES)
-    """Git ignores [the whole source folder](transfers.md#if-git-ignores-the-whole-source-folder)
-    of a `sync`, and `delete` would remove files that only another checkout has applied. preflight
-    keeps those files, lists them, and does the rest. The run succeeds.
+    """Git ignores [the whole source
+    folder](../guides/transfers.md#if-git-ignores-the-whole-source-folder) of a `sync`, and `delete`
+    would remove files that only another checkout has applied. preflight keeps those files, lists
+    them, and does the rest. The run succeeds.
 
-    **Fix:** Keep videos in [Git LFS](../guides/update-films.md), which all checkouts share. For the
-    output of a build, add `ignore_warnings: [others_files_deleted]` to the task. A kiosk's
+    **Fix:** Keep videos in [Git
+    LFS](../guides/transfers.md#share-videos-with-your-team-in-git-lfs), which all checkouts share.
+    For the output of a build, add `ignore_warnings: [others_files_deleted]` to the task. A kiosk's
     `site_folder` and a task with `build: true` need no such setting.
 
     The task fails if a kept file is in the way of a new folder or file. Use another name in the

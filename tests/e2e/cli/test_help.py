@@ -296,7 +296,7 @@ PAGES_OF_0_3 = """
     actions add-a-machine ansible architecture bundles ci cms-plugin commands
     console devices doctor errors events fleet from-preflight-1 health home inventory keys
     linux-actions many-targets modules performance playbooks posix-targets protocol secrets
-    share-a-plugin ssh status systems transfers tutorial update-films verify watch waves windows
+    share-a-plugin ssh status systems transfers tutorial verify watch waves windows
     windows-actions windows-kiosk windows-modules write-a-plugin
 """
 
@@ -315,6 +315,8 @@ MERGED_PAGES = {
     "change-a-password": "secrets",
     "changes": "runs",
     "rollouts": "waves",
+    "special-cases": "limits",
+    "update-films": "transfers",
     "video-player": "kiosk-content",
     "watching": "watch",
 }

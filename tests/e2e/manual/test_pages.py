@@ -176,7 +176,7 @@ SETUP = {
     "docs/guides/kiosk-content.md": ADD_FILM,
     "docs/guides/page-for-each-screen.md": "mkdir /tmp/signage",
     "docs/guides/raspberry-pi.md": f"{ADD_FILM} && cp players.yml pi.yml",
-    "docs/guides/update-films.md": ADD_FILM,
+    "docs/guides/transfers.md": ADD_FILM,
     "docs/guides/watch.md": """
         echo 'watch: {alerts: {tickets: {command: [tee, ticket.json]}}}' >>preflight.yml &&
         rm players.yml && preflight apply site.yml""",

@@ -5,9 +5,7 @@ from tests.support.pages import blocks
 
 
 def test_a_playlist_that_names_a_missing_film_fails_the_run(tmp_path):
-    (recipe,) = [
-        text for text in blocks("docs/guides/update-films.md", "yaml") if "health:" in text
-    ]
+    (recipe,) = [text for text in blocks("docs/guides/transfers.md", "yaml") if "health:" in text]
     player = tmp_path / "player"
     player.mkdir()
     (player / "playlist.m3u").write_bytes(b"#EXTM3U\r\na.mp4\r\n\r\nnew film.mp4")

@@ -15,7 +15,7 @@ from tests.support.site import Site
 
 pytestmark = pytest.mark.skipif(not shutil.which("git-lfs"), reason="git-lfs is not installed")
 
-GUIDE = "docs/guides/update-films.md"
+GUIDE = "docs/guides/transfers.md"
 STRICT = ["folder_emptied", "lfs_pointer", "older_version", "others_files_deleted"]
 ODD_NAME = "de/Wal's $HOME, [2] größer.mp4"
 

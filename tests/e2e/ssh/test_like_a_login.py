@@ -1,6 +1,6 @@
 """Every form of command starts as it does under the real ``ssh`` and ``sudo``, or in a shell.
 
-The differences are those that ``docs/reference/special-cases.md`` lists.
+The differences are those that ``docs/reference/limits.md`` lists.
 """
 
 from __future__ import annotations

@@ -24,7 +24,7 @@ administrator must provision App Installer for the whole machine. [An action of 
 use [package](package.md) or [chocolatey_package](chocolatey_package.md).
 
 If you skip this setup, preflight tries to [run winget as
-SYSTEM](../special-cases.md#winget-as-system), which works only for some packages.
+SYSTEM](../limits.md#winget-as-system), which works only for some packages.
 """
 
 from __future__ import annotations

@@ -24,7 +24,7 @@ from tests.support import ansible_templates
 pytestmark = pytest.mark.tier("ci")
 
 INPUTS = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "300")) // 4  # each has about ten parts
-GUIDE = Path(__file__).parents[4] / "docs/reference/special-cases.md"
+GUIDE = Path(__file__).parents[4] / "docs/reference/limits.md"
 VARIABLES = {
     "name": "Größe <1> & it's",
     "lines": "one\n\ntwo",
