@@ -8,7 +8,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from tests.e2e.debian13.test_page_keeper import kiosk, suffer_each_fault, wait_for_new_page
+from tests.e2e.debian13.full.test_page_keeper import kiosk, suffer_each_fault, wait_for_new_page
 
 
 def main():

@@ -7,7 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.e2e.debian13.test_page_keeper import kiosk
+from tests.e2e.debian13.full.test_page_keeper import kiosk
 from tests.support.waiting import wait_until
 
 MEMORY = """for pid in $(preflight-app processes browser); do

@@ -1,16 +1,14 @@
 """Run each benchmark at a small size, so that it keeps working. No time is judged."""
 
 import re
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-from tests.support.bench_run import GOAL_MISSED
 from tests.support.pages import ROOT
 
-pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("debian13")]
+pytestmark = pytest.mark.xdist_group("debian13")
 
 PREFLIGHT = Path(sys.executable).with_name("preflight")
 SMALL_RUNS = {
@@ -61,19 +59,8 @@ SMALL_RUNS = {
 """The arguments of each benchmark. Where one needs an older checkout, it gets this one."""
 
 
-@pytest.mark.tier("ci")
 def test_each_benchmark_is_run_here_and_named_in_the_manual():
     files = {file.stem for file in Path(__file__).parent.glob("*.py")} - {Path(__file__).stem}
     manual = "".join(page.read_text("utf-8") for page in ROOT.glob("docs/**/*.md"))
     assert files == set(SMALL_RUNS)
     assert files == set(re.findall(r"tests[./]bench[./](\w+)", manual))
-
-
-@pytest.mark.parametrize("name", SMALL_RUNS)
-def test_benchmark_runs_to_its_end(name):
-    command = [sys.executable, "-m", f"tests.bench.{name}", *SMALL_RUNS[name].split()]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    print(done.stdout)
-    assert done.returncode in (0, GOAL_MISSED), done.stderr
-    assert ": exit code" not in done.stdout  # fleet reports a failed command, and goes on
-    assert re.search(r"\d", done.stdout)

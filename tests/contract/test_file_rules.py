@@ -87,7 +87,6 @@ def project_with_plugins(tmp_path):
         plugin.chmod(0o755)
 
 
-@pytest.mark.tier("ci")
 @pytest.mark.parametrize("way", ["editor", "by_hand"])
 def test_plugin_does_not_write_a_secret_to_a_public_file(tmp_path, way):
     project_with_plugins(tmp_path)

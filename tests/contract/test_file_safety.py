@@ -86,7 +86,7 @@ asyncio.run(main())
 """
 
 
-@pytest.mark.tier("full", "ssh")
+@pytest.mark.full_for("ssh")
 async def test_next_write_removes_the_temporary_of_a_killed_run(server, folder):
     host = host_of(server, "root") if server else Host(name="local", transport="local")
     command = [sys.executable, "-c", STALLED_UPLOAD]

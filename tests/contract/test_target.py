@@ -103,8 +103,7 @@ async def test_syntax_errors_and_unknown_commands_are_results(exec_target: Targe
         assert (await target.exec("")).exit_code == 0
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "local-ready\\n", "ssh root-ready\\n", "ssh with one session-1%\\rready")
+@pytest.mark.full_except("local-ready\\n", "ssh root-ready\\n", "ssh with one session-1%\\rready")
 @pytest.mark.parametrize("message", ["ready\n", "ready", "1%\rready"])
 async def test_lines_arrive_while_the_script_runs(exec_target: TargetFixture, message: str) -> None:
     """The script continues only after its first line or prompt has arrived."""
@@ -156,7 +155,7 @@ async def test_binary_data_passes_unchanged(exec_target: TargetFixture) -> None:
     assert result.stdout == shuffled
 
 
-@pytest.mark.tier("full", "ssh")
+@pytest.mark.full_for("ssh")
 async def test_stdin_of_any_size_arrives(exec_target: TargetFixture) -> None:
     async with entered(exec_target) as target:
         for size in (1, 75, 76, 77, 65_535, 65_536, 65_537, 300_000, 3_000_000):
@@ -255,7 +254,7 @@ async def test_scripts_run_concurrently(exec_target: TargetFixture) -> None:
         assert [task.result().text for task in turns] == [f"{n}\n" for n in range(many)]
 
 
-@pytest.mark.tier("full", "ssh", "ssh root")
+@pytest.mark.full_for("ssh", "ssh root")
 async def test_leftover_processes_keep_running(exec_target: TargetFixture) -> None:
     seconds = unique_duration()
     try:
@@ -268,7 +267,6 @@ async def test_leftover_processes_keep_running(exec_target: TargetFixture) -> No
         kill_and_wait(*sleepers(seconds))
 
 
-@pytest.mark.tier("ci")
 async def test_cancel_kills_a_process_despite_nohup(exec_target: TargetFixture) -> None:
     seconds = unique_duration()
     script = f"trap 'exit 0' TERM; nohup sleep {seconds} >/dev/null 2>&1 & echo ready; wait"
@@ -316,7 +314,7 @@ async def test_cancel_spares_concurrent_scripts(exec_target: TargetFixture) -> N
     await wait_for_no_sleepers(other)
 
 
-@pytest.mark.tier("full", "ssh")
+@pytest.mark.full_for("ssh")
 async def test_sigkill_follows_an_ignored_sigterm(exec_target: TargetFixture) -> None:
     seconds = unique_duration()
     stubborn = (
@@ -493,7 +491,7 @@ async def test_a_sink_that_is_full_is_an_error(file_target: TargetFixture) -> No
         assert len(await target.get_file(str(path))) == 3_000_000
 
 
-@pytest.mark.tier("full", "ssh with one session", "ssh")
+@pytest.mark.full_for("ssh with one session", "ssh")
 async def test_cancelled_put_leaves_no_temporary_file(file_target: TargetFixture) -> None:
     """The temporary file is also private while it exists."""
     path = file_target.folder / "f"

@@ -27,13 +27,13 @@ def product(tmp_path_factory):
 
 
 # These jobs on systemd are slow, and are next to no refusal.
-@pytest.mark.tier("full", "systemd-cron-runs-jobs", "systemd-group-reads-the-journal")
-@pytest.mark.tier("full", "systemd-service-mount-from-fstab", "systemd-service-nginx-reload")
-@pytest.mark.tier("full", "systemd-service-of-a-user", "systemd-service-template-instances")
-@pytest.mark.tier("full", "systemd-service-timer", "systemd-service-with-helper")
-@pytest.mark.tier("full", "systemd-service-crash-variants", "systemd-service-exits-cleanly")
-@pytest.mark.tier("full", "systemd-service-recovers-by-itself")
-@pytest.mark.tier("full", "systemd-service-crash-stays-on-canary")
+@pytest.mark.full_for("systemd-cron-runs-jobs", "systemd-group-reads-the-journal")
+@pytest.mark.full_for("systemd-service-mount-from-fstab", "systemd-service-nginx-reload")
+@pytest.mark.full_for("systemd-service-of-a-user", "systemd-service-template-instances")
+@pytest.mark.full_for("systemd-service-timer", "systemd-service-with-helper")
+@pytest.mark.full_for("systemd-service-crash-variants", "systemd-service-exits-cleanly")
+@pytest.mark.full_for("systemd-service-recovers-by-itself")
+@pytest.mark.full_for("systemd-service-crash-stays-on-canary")
 @pytest.mark.parametrize("name", sorted(job.name for job in (JOBS / "projects").iterdir()))
 def test_job(name, product, tmp_path):
     command, folders = product

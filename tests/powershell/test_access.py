@@ -17,7 +17,7 @@ each_module = pytest.mark.parametrize(
 )
 
 
-@pytest.mark.tier("full", module="directory")
+@pytest.mark.full_for(module="directory")
 @each_module
 async def test_grants_access_and_repairs_drift(bench, machine, module, args):
     local = str(machine.path(PATH))

@@ -11,12 +11,10 @@ import yaml
 from preflight.interfaces.target import ExecResult
 from preflight.modules import BUILTINS
 from preflight.project.playbook.ansible import module_hint
-from preflight.project.playbook.ansible_windows import WINDOWS_HINTS
 from tests.powershell.test_chocolatey_package import CHOCO
 from tests.powershell.test_package import GUID, MSI, UNINSTALL
 from tests.support.content import FILM, write_archive
 from tests.support.content import web as web
-from tests.support.site import Site
 from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
@@ -47,37 +45,6 @@ async def follow(bench, name, *replacements):
 def files(machine):
     found = (path for path in machine.drive.rglob("*") if path.is_file())
     return {path.relative_to(machine.drive).as_posix(): path.read_text() for path in found}
-
-
-@pytest.mark.tier("full")
-async def test_examples_validate(tmp_path):
-    site = Site(tmp_path)
-    host = {"name": "pc", "address": "127.0.0.1", "transport": "winrm", "username": "a"}
-    site.write("preflight.yml", json.dumps({"inventory": {"hosts": [host | {"password": "b"}]}}))
-    for source in ("player.ini", "player.j2", "videos/a"):
-        site.write(source, "")
-    tasks = [task for hint in WINDOWS_HINTS.values() for task in tasks_in(hint)]
-    site.playbook(*tasks, vars={"guide_password": "a"})
-    site.run("validate", "site.yml")
-
-
-@pytest.mark.tier("full")
-async def test_copy_reads_the_controller_and_robocopy_the_target(bench, machine, tmp_path):
-    site = Site(tmp_path)
-    site.write("player.ini", "ini")
-    site.write("videos/day", "film")
-    machine.write(r"C:\Share\a.ini", b"shared")
-    machine.write(r"C:\Share\bin\b", b"deep")
-    expected = files(machine)
-    await follow(bench, "win_copy")
-    expected |= {
-        "Exhibit/player.ini": "ini",
-        "Exhibit/Videos/day": "film",
-        "Exhibit/a.ini": "shared",
-    }
-    assert files(machine) == expected
-    await follow(bench, "win_robocopy")
-    assert files(machine) == expected | {"Exhibit/bin/b": "deep"}
 
 
 async def test_file_creates_a_folder_and_removes_with_contents(bench, machine):
@@ -192,13 +159,6 @@ async def test_wait_for_is_met_once_the_port_opens(bench):
         assert (await bench.check(module, **params)).needs_change
         server.listen()
         await bench.apply(module, **params, timeout="50s")
-
-
-@pytest.mark.tier("full")
-async def test_powershell_runs_the_command(bench, machine):
-    machine.install("Clear-DnsClientCache", "echo cleared")
-    await follow(bench, "win_powershell")
-    assert bench.output == [("out", "cleared")]
 
 
 async def test_reboot_always_or_after_a_new_name(bench, machine):

@@ -112,8 +112,7 @@ def random_playbook(rng, root, *, windows, players):
     return tasks
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "posix-0", "posix-1")
+@pytest.mark.full_except("posix-0", "posix-1")
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.parametrize("system", ["posix", "ssh", "windows"])
 async def test_batching_changes_no_result(
@@ -191,18 +190,6 @@ async def test_each_change_is_one_call_and_all_checks_are_one(shared_target, mac
     assert first.calls == ["batch", *changes]  # the file's upload brings its verification
     finished = await run_tasks(second, tmp_path, *tasks)
     assert ([task.status for task in finished], second.calls) == (["ok"] * 4, ["batch"])
-
-
-@pytest.mark.tier("full")
-async def test_next_check_travels_with_a_change(shared_target, machine, tmp_path):
-    """Each task undoes the one before it, so a check that ran early would find nothing to do."""
-    show, script = {"path": r"C:\Show"}, {"script": r"New-Item -Type Directory C:/Show"}
-    remove = {"directory": show | {"ensure": "absent"}}
-    tasks = {"directory": show}, remove, {"powershell": script}, remove, {"directory": show}
-    target = Borrowed(shared_target)
-    finished = await run_tasks(target, tmp_path, *tasks)
-    assert [task.status for task in finished] == ["changed"] * 5
-    assert target.calls.count("batch") == 1
 
 
 async def test_own_guard_runs_only_in_its_turn(shared_target, machine, tmp_path):

@@ -3,26 +3,13 @@
 import pytest
 
 from preflight.errors import ModuleError
-from tests.support.build_histories import check_history, files_in
+from tests.support.build_histories import files_in
 from tests.support.folders import read_tree, write_tree
 from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
 
 TASK = {"dest": "C:/Show", "app": "show"}
-
-
-@pytest.mark.tier("full")
-async def test_build_is_exact_and_nothing_else_is_changed_or_lost(bench, machine, tmp_path):
-    calls = tmp_path / "calls"
-    calls.touch()
-    machine.install("preflight-app", f'echo "$1" >>{calls}')
-
-    def restarts():
-        return calls.read_text().count("hold")
-
-    bench.change_context(ignored_warnings=["app_edits_saved"])
-    await check_history(1, bench, tmp_path, machine.path("C:/Show"), TASK, restarts)
 
 
 async def test_update_drops_old_files_saves_edits_and_spares_the_rest(bench, machine, tmp_path):

@@ -19,7 +19,7 @@ esac
 """
 
 
-@pytest.mark.tier("full", "2.4.1")
+@pytest.mark.full_for("2.4.1")
 @pytest.mark.parametrize("version", ["1.4.0", "2.4.1"])
 async def test_installs_downgrades_removes_and_repairs(bench, machine, version):
     def program(_request):

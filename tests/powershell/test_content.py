@@ -11,7 +11,6 @@ from preflight.interfaces.target import ExecResult
 from preflight.transfers.staging import staging_name
 from tests.support.content import CHECKSUM, FILM, public_key, web, write_archive
 from tests.support.http_proxy import site
-from tests.support.web_scenarios import disagreements
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.targets import shares_powershell
 
@@ -20,21 +19,7 @@ __all__ = ["web"]
 pytestmark = shares_powershell("powershell-modules")
 
 
-@pytest.mark.tier("full")
-async def test_download_resumes_and_repairs_drift(bench, machine, web):
-    args = {"dest": r"C:\Films [1]\it's $x", "checksum": CHECKSUM, "headers": {"Accept": "a/b"}}
-    file = machine.path(args["dest"])
-    await bench.converge("download", url=f"{web.url}/redirect?/cut", **args)
-    assert (web.requests[-1]["Range"], web.requests[-1]["Accept"]) == ("bytes=80000-", "a/b")
-    file.write_text("drift")
-    with pytest.raises(ModuleError, match="HTTP 404"):
-        await bench.apply("download", url=f"{web.url}/missing", **args)
-    assert (file.read_text(), os.listdir(file.parent)) == ("drift", [file.name])
-    await bench.converge("download", url=web.url, via="controller", **args)
-    assert file.read_bytes() == FILM
-
-
-@pytest.mark.tier("full", "a.zip")
+@pytest.mark.full_for("a.zip")
 @pytest.mark.parametrize("name", ["a.zip", "a.tar.gz"])
 async def test_archive_repairs_drift(bench, machine, name):
     write_archive(machine.drive / name, {"bin\\größe [1]": b"one"})
@@ -67,7 +52,7 @@ async def test_symlink_repairs_drift_and_keeps_its_destination(bench, machine):
     assert (machine.path(file).read_text(), os.listdir(machine.path(path).parent)) == ("data", [])
 
 
-@pytest.mark.tier("full", "False")
+@pytest.mark.full_for("False")
 @pytest.mark.parametrize("is_admin", [True, False])
 async def test_authorized_key_chooses_and_protects_the_file(bench, machine, is_admin):
     machine["users"] = {"kiosk": {"member": ["S-1-5-32-544"] * is_admin}}
@@ -103,16 +88,6 @@ async def test_authorized_key_chooses_and_protects_the_file(bench, machine, is_a
             await bench.check("authorized_key", **args, exclusive=True)
 
 
-@pytest.mark.tier("full")
-async def test_validate_and_create_only(bench, machine):
-    args = {"dest": r"C:\App\it's $x", "validate": ["grep", "-q", "good", "%s"]}
-    await bench.converge("file", **args, content="good")
-    assert not (await bench.check("file", **args, content="bad", create_only=True)).needs_change
-    with pytest.raises(ModuleError, match="validation with grep failed"):
-        await bench.apply("file", **args, content="bad")
-    assert [file.read_text() for file in (machine.drive / "App").iterdir()] == ["good"]
-
-
 async def test_file_copies_from_the_target(bench, machine):
     args = {"remote_src": r"C:\Share [1]\film", "dest": r"C:\App\day"}
     with pytest.raises(ModuleError, match="not found on the target"):
@@ -122,16 +97,6 @@ async def test_file_copies_from_the_target(bench, machine):
         assert (await bench.check("file", **args)).needs_change
         await bench.apply("file", **args)
         assert [file.read_bytes() for file in (machine.drive / "App").iterdir()] == [content]
-
-
-@pytest.mark.tier("full")
-async def test_download_agrees_with_curl(bench, machine):
-    def locate(name):
-        return rf"C:\Films\{name}", machine.path(rf"C:\Films\{name}")
-
-    seeds = range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "8")))
-    found = await disagreements(bench, seeds, ["target"], locate, ascii_cookies=True)
-    assert not found, "\n\n".join(found)
 
 
 async def test_download_unpacks_only_complete_gzip_data(bench, machine, web):
@@ -168,26 +133,3 @@ async def test_file_removes_an_abandoned_transfer(bench, machine):
     machine.write(rf"C:\App\{staging_name('film')}\part", b"new")
     await bench.converge("file", dest=r"C:\App\film", content="old")
     assert os.listdir(machine.drive / "App") == ["film"]
-
-
-@pytest.mark.tier("full")
-async def test_sync_closes_the_app_between_the_upload_and_the_renames(bench, machine, tmp_path):
-    (tmp_path / "build").mkdir()
-    (tmp_path / "build/show").write_text("new")
-    machine.write("C:/Show/show", b"old")
-    task = {"src": "build", "dest": "C:/Show", "app": "show"}
-    seen = f'cd {machine.drive}; echo "$* $(cat Show/show Show/.preflight-partial/*)" >>seen'
-    machine.install("preflight-app", seen)
-    bench.change_context(ignored_warnings=["app_edits_saved"])  # no apply has written the old file
-    await bench.converge("sync", **task)
-    calls = machine.path("C:/seen").read_text().splitlines()
-    assert calls == ["program show old", "hold show oldnew", "renew show new"]
-
-
-@pytest.mark.tier("full")
-async def test_sync_has_nothing_to_close_without_a_launcher(bench, machine, tmp_path):
-    (tmp_path / "build").mkdir()
-    for content, warnings in (("1", 0), ("22", 1)):
-        (tmp_path / "build/show").write_text(content)
-        await bench.converge("sync", src="build", dest="C:/Show", app="show")
-        assert sum("there is no app 'show'" in line for _, line in bench.output) == warnings

@@ -11,7 +11,7 @@ from preflight.errors import ModuleError, TargetError
 from preflight.project.actions import find_action
 from preflight.templating.scope import Scope
 from preflight.templating.template import evaluate_condition, render
-from tests.support.windows.machine import CONTROL_KEY, KIOSK_SID, literal
+from tests.support.windows.machine import KIOSK_SID, literal
 from tests.support.windows.scripts import script
 from tests.support.windows.targets import shares_powershell
 
@@ -94,7 +94,7 @@ async def test_account_without_a_profile_has_nothing_to_remove(bench, path):
     assert await run_for_kiosk(bench, path) is False
 
 
-@pytest.mark.tier("full", "timezone.ps1-Set-TimeZone")
+@pytest.mark.full_for("timezone.ps1-Set-TimeZone")
 @pytest.mark.parametrize(
     ("file", "cmdlet"), [("name.ps1", "Rename-Computer"), ("timezone.ps1", "Set-TimeZone")]
 )
@@ -121,31 +121,6 @@ async def test_debloat_switches_off_both_calls_of_the_game_bar(bench, machine):
     assert registry[capture] == {"AppCaptureEnabled": ["DWord", 0]}
 
 
-@pytest.mark.tier("full")
-async def test_debloat_writes_telemetry_under_its_policy_key(bench, machine):
-    await apply_action(bench, "debloat")
-    policy = r"HKEY_LOCAL_MACHINE\SOFTWARE\Policies\Microsoft\Windows\DataCollection"
-    assert machine["registry"][policy] == {"AllowTelemetry": ["DWord", 0]}
-
-
-@pytest.mark.tier("full")
-async def test_power_action_lets_a_woken_machine_stay_awake(bench, machine):
-    inputs = yaml.safe_load((ACTIONS / "windows-power/action.yml").read_text())["inputs"]
-    scope = Scope(vars={name: spec.get("default") for name, spec in inputs.items()})
-    tasks = tasks_of("windows-power")
-    fast_startup = tasks["Turn Fast Startup off"]
-    assert evaluate_condition(fast_startup["when"], scope)
-    await bench.converge("registry", **fast_startup["registry"])
-    power = machine["registry"][rf"{CONTROL_KEY}\Session Manager\Power"]
-    assert power == {"HiberbootEnabled": ["DWord", 0]}
-    await bench.converge(
-        "power_plan", **render(tasks["Set up the power plan"]["power_plan"], scope)
-    )
-    unattended = r"238c9fa8-0aad-41ed-83f4-97be242c8f20\7bc4a2f9-d8fc-4469-b07b-33eb785aaca0"
-    timeouts = [values for key, values in machine["registry"].items() if key.endswith(unattended)]
-    assert timeouts == [{"ACSettingIndex": ["DWord", 0], "DCSettingIndex": ["DWord", 0]}]
-
-
 async def test_error_reporting_stops_before_its_policy_is_written():
     names = list(tasks_of("windows-quiet-mode"))
     assert names.index("Stop error reporting") < names.index("Set the policies of the machine")
@@ -161,20 +136,7 @@ async def test_launcher_has_no_window(build, host):
     assert line.endswith(r'-File "C:\Program Files\Preflight Apps\preflight-app.ps1" run show')
 
 
-@pytest.mark.tier("full")
-async def test_switched_off_settings_are_not_written_but_taken_back(bench, machine):
-    inputs = yaml.safe_load((ACTIONS / "windows-quiet-mode/action.yml").read_text())["inputs"]
-    all_off = {name: False for name, spec in inputs.items() if spec.get("default") is True}
-    assert await apply_action(bench, "windows-quiet-mode", **all_off) == []
-    written = await apply_action(bench, "windows-quiet-mode")
-    removed = await apply_action(bench, "windows-quiet-mode", **all_off)
-    assert written
-    assert [(change.path, change.after) for change in removed] == [
-        (change.path, None) for change in written
-    ]
-
-
-@pytest.mark.tier("full", "windows-quiet-mode-DisableAutomaticRestartSignOn")
+@pytest.mark.full_for("windows-quiet-mode-DisableAutomaticRestartSignOn")
 @pytest.mark.parametrize(
     ("action", "value"),
     [
@@ -202,26 +164,6 @@ async def test_cosmetic_action_tolerates_a_denial_in_each_task(action):
     assert strict in (["Write the list of Start pins"], ["Set the sign-in after an update"])
 
 
-def plan_values(machine, setting):
-    (values,) = (values for key, values in machine["registry"].items() if setting in key)
-    return values["ACSettingIndex"][1], values["DCSettingIndex"][1]
-
-
-@pytest.mark.tier("full")
-async def test_devices_and_the_power_button_change_only_when_asked(bench, machine):
-    settings = ("48e6b7a6", "12bbebe6", "7648efa3")
-    await apply_action(bench, "windows-power")
-    assert not [setting for setting in settings if setting in str(machine["registry"])]
-    for awake, button, expected in [
-        (True, "shut_down", [(0, 0), (0, 0), (3, 3)]),
-        (False, "nothing", [(1, 1), (0, 2), (0, 0)]),
-    ]:
-        inputs = {"keep_usb_awake": awake, "keep_network_awake": awake, "power_button": button}
-        await apply_action(bench, "windows-power", wifi={"stdout": "present"}, **inputs)
-        assert await apply_action(bench, "windows-power") == []
-        assert [plan_values(machine, setting) for setting in settings] == expected
-
-
 async def test_wifi_setting_is_found(bench, tmp_path):
     settings = tmp_path / "SYSTEM/CurrentControlSet/Control/Power/PowerSettings"
     wifi = "19cbb8fa-5279-450e-9fac-8a3d5fedd0c1/12bbebe6-58d6-4636-95bb-3217ef867c1a"
@@ -244,58 +186,9 @@ async def test_windows_keys_are_blocked_and_freed(bench, machine):
     assert (freed.path, freed.after) == (blocked.path, None)
 
 
-@pytest.mark.tier("full")
-async def test_system_sounds_are_silenced_and_restored(bench, machine):
-    event = r"HKEY_CURRENT_USER\AppEvents\Schemes\Apps\.Default\DeviceConnect\.Current"
-    windows = r"HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Windows\CurrentVersion"
-    startup = {
-        rf"{windows}\Authentication\LogonUI\BootAnimation": "DisableStartupSound",
-        rf"{windows}\EditionOverrides": "UserSetting_DisableStartupSound",
-    }
-    for disable, file in [(True, ""), (False, r"%SystemRoot%\media\Windows Hardware Insert.wav")]:
-        await apply_action(bench, "windows-quiet-mode", disable_system_sounds=disable)
-        assert machine["registry"][event] == {"": ["ExpandString", file]}
-        for key, name in startup.items():
-            assert machine["registry"][key] == ({name: ["DWord", 1]} if disable else {})
-
-
-def script_task(path, **env):
-    text = (ACTIONS / path).read_text()
-    return {"script": text, "check_script": text, "args": ["change"], "env": env}
-
-
-@pytest.mark.tier("full")
-async def test_startup_repair_is_skipped_and_restored(bench, machine):
-    machine["boot_options"] = usual = {"recoveryenabled": "Yes"}
-    skipping = {"recoveryenabled": "No", "bootstatuspolicy": "IgnoreAllFailures"}
-    for skip, options in [("yes", skipping), ("no", usual)]:
-        task = script_task("windows-machine/startup-repair.ps1", SKIP_REPAIR=skip)
-        await bench.converge("powershell", **task)
-        assert machine["boot_options"] == options
-
-
 @pytest.mark.parametrize(("disable", "skips"), [(True, ["yes"]), (False, ["no"]), (None, [])])
 async def test_one_step_at_most_switches_startup_repair(disable, skips):
     scope = Scope(vars={"disable_startup_repair": disable})
     steps = [task for name, task in tasks_of("windows-machine").items() if "Repair" in name]
     chosen = [step["powershell"] for step in steps if evaluate_condition(step["when"], scope)]
     assert [render(step, scope)["env"]["SKIP_REPAIR"] for step in chosen] == skips
-
-
-@pytest.mark.tier("full")
-async def test_refused_boot_option_fails(bench, machine):
-    machine["faults"] = {"denied": ["bootstatuspolicy"]}
-    task = script_task("windows-machine/startup-repair.ps1", SKIP_REPAIR="yes")
-    with pytest.raises(ModuleError, match="Elementdaten"):
-        await bench.apply("powershell", **task)
-
-
-@pytest.mark.tier("full")
-async def test_adapters_stay_awake_and_keep_wake_on_lan(bench, machine):
-    saving = ("LAN [1]|*EEE", "USB|*SelectiveSuspend")
-    others = {"LAN [1]|*WakeOnMagicPacket": "1", "LAN [1]|AdvancedEEE": "1"}
-    machine["adapters"] = dict.fromkeys(saving, "1") | others
-    for awake, value in [("yes", "0"), ("no", "1")]:
-        task = script_task("windows-power/adapters.ps1", STAY_AWAKE=awake)
-        await bench.converge("powershell", **task)
-        assert machine["adapters"] == dict.fromkeys(saving, value) | others

@@ -3,11 +3,9 @@
 import pytest
 
 from preflight.errors import ModuleError
-from preflight.secrets.vault import IDENTITY_VARIABLE
 from tests.support.windows.machine import CONTROL_KEY
 from tests.support.windows.scripts import script
-from tests.support.windows.targets import connect, shares_powershell
-from tests.support.wsman.server import wsman
+from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
 
@@ -113,24 +111,6 @@ async def test_program_sees_stored_variables_unless_its_task_sets_them(bench, ma
     store(machine, {"FIRST": "stored", "SECOND": "stored"}, {})
     await bench.apply("powershell", script='"$env:FIRST $env:SECOND"', env={"SECOND": "own"})
     assert bench.output == [("out", "stored own")]
-
-
-@pytest.mark.tier("full")
-async def test_login_gains_the_stored_variables_that_it_lacks(tmp_path, monkeypatch):
-    monkeypatch.setenv("Path", "venv;OLD;last;")
-    monkeypatch.setenv("MODE", "own")
-    of_machine = {"Path": "%TOOL%/bin;old", "TOOL": "tool", "MODE": "stored", "BOTH": "machine"}
-    of_user = {"Path": "user", "BOTH": "user", IDENTITY_VARIABLE: "key"}
-    read = script(
-        "get-variables", "Send-PreflightResult ([Environment]::GetEnvironmentVariables())"
-    )
-    with wsman(tmp_path / "pc") as server:
-        store(server.machine, of_machine, of_user)
-        async with connect(server) as target:
-            found = await target.call(read, {})
-    assert found["Path"] == "venv;OLD;last;tool/bin;user"
-    assert (found["TOOL"], found["MODE"], found["BOTH"]) == ("tool", "own", "user")
-    assert IDENTITY_VARIABLE not in found
 
 
 async def test_sets_a_variable_of_an_account_that_is_logged_out(bench, machine):

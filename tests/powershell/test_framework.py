@@ -121,8 +121,7 @@ def test_newer_member_is_found(analysed, script, problem):
     assert analysed[script]["problems"] == [f"line 1: {problem}"]
 
 
-@pytest.mark.tier(
-    "full",
+@pytest.mark.full_for(
     "public static int F() { return Environment.ProcessId; }-CS0117",
     "public static void F() { int unused; }-CS0168",
 )

@@ -8,25 +8,7 @@ from tests.support.windows.targets import shares_powershell
 pytestmark = shares_powershell("powershell-modules")
 
 
-@pytest.mark.tier("full")
-async def test_script_file_takes_named_arguments(bench, tmp_path):
-    text = 'param([string]$Name, [switch]$Loud, [switch]$Off)\n"ä $Name $Loud $Off"'
-    (tmp_path / "a.ps1").write_text(text, encoding="utf-8-sig")
-    await bench.apply("powershell", file="a.ps1", args=["-Name", "a b", "-Off:$false", "-Loud"])
-    assert bench.output == [("out", "ä a b True False")]
-
-
-@pytest.mark.tier("full")
-async def test_continues_after_a_non_terminating_error(bench):
-    text = "[Console]::Error.WriteLine('bad'); [int]'x'\n\"$env:A $PWD\""
-    await bench.apply(
-        "powershell", script=text, env={"A": "é"}, working_dir="/", stop_on_error=False
-    )
-    assert {("out", "é /"), ("err", "bad")} <= set(bench.output)
-
-
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "'gr\\xfc\\xdfe'\\nexit 4-4-gr\\xfc\\xdfe")
+@pytest.mark.full_except("'gr\\xfc\\xdfe'\\nexit 4-4-gr\\xfc\\xdfe")
 @pytest.mark.parametrize(
     ("text", "code", "output"),
     [
@@ -41,8 +23,7 @@ async def test_failing_script_fails_the_task(bench, text, code, output):
     assert output in str(bench.output)
 
 
-@pytest.mark.tier(
-    "full",
+@pytest.mark.full_for(
     "$false-False-check_script finds nothing to do",
     "@{ needs_change = $true; message = 'old' }-True-old",
 )
@@ -58,12 +39,6 @@ async def test_last_output_of_check_script_is_its_result(bench, value, needs_cha
     result = await bench.check("powershell", script="a", check_script=f"'note'\n{value}")
     assert (result.needs_change, result.message) == (needs_change, message)
     assert bench.output == [("out", "note")]
-
-
-@pytest.mark.tier("full")
-async def test_any_error_fails_check_script(bench):
-    with pytest.raises(ModuleError, match="check_script"):
-        await bench.check("powershell", script="a", check_script="[int]'x'\n$true")
 
 
 async def test_script_of_a_builtin_action_continues_after_an_error(bench):
@@ -86,37 +61,7 @@ async def test_handled_errors_and_a_programs_stderr_do_not_fail_the_task(bench):
     assert bench.output == [("err", "remote: 5%")]
 
 
-SIGNATURE = "\r\n# SIG # Begin signature block\r\n# MIIF\r\n# SIG # End signature block\r\n"
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize(
-    ("text", "params"),
-    [
-        ("'ran'; sh -c 'exit 3'" + SIGNATURE, {"stop_on_error": True}),
-        ("param($A) begin { $A } end { sh -c 'exit 3' }", {"args": ["-A", "ran"]}),
-    ],
-)
-async def test_signed_script_and_named_blocks_run_unchanged(bench, text, params):
-    with pytest.raises(ModuleError, match="code 3"):
-        await bench.apply("powershell", script=text, **params)
-    assert bench.output == [("out", "ran")]
-
-
-@pytest.mark.tier("full")
-async def test_script_that_cannot_start_fails(bench):
-    with pytest.raises(ModuleError, match="code 1"):
-        await bench.apply("powershell", script="param([Parameter(Mandatory)]$A) 'ran'")
-
-
-@pytest.mark.tier("full")
-async def test_reason_is_the_message_of_the_last_classic_error_record(bench):
-    text = "$global:ErrorView = 'NormalView'; Get-Item /first; Get-Item /second -EA Stop"
-    with pytest.raises(ModuleError, match=r"^Get-Item : Cannot find path '/second'[^+]*exist. \("):
-        await bench.apply("powershell", script=text, stop_on_error=False)
-
-
-@pytest.mark.tier("full", "args", "check", "syntax", "throw")
+@pytest.mark.full_for("args", "check", "syntax", "throw")
 @pytest.mark.parametrize(
     ("params", "error"),
     [

@@ -6,7 +6,7 @@ import pytest
 
 from preflight.errors import ModuleError, Reason, TargetError
 from preflight.modules.windows.reboot import WindowsReboot
-from tests.support.waiting import advance_clock, eventually
+from tests.support.waiting import eventually
 from tests.support.windows.machine import CONTROL_KEY
 from tests.support.windows.targets import shares_powershell
 
@@ -17,7 +17,7 @@ MICROSOFT = r"HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft"
 REBOOT_REQUIRED = rf"{MICROSOFT}\Windows\CurrentVersion\WindowsUpdate\Auto Update\RebootRequired"
 
 
-@pytest.mark.tier("full", boot={"kills_agent": True})
+@pytest.mark.full_for(boot={"kills_agent": True})
 @pytest.mark.parametrize(
     "boot", [{}, {"kills_agent": True}, {"scheduled": True}, {"exit_code": 1115}]
 )
@@ -53,21 +53,6 @@ async def test_waits_for_the_logon_screen_despite_a_stale_key(bench, machine):
     assert not rebooting.done()
     machine["registry"] |= logon_screen
     assert (await rebooting).message.startswith("rebooted in")
-
-
-@pytest.mark.tier("full")
-async def test_powershell_may_take_a_minute_to_start_after_the_boot(bench, machine):
-    machine["boot"] = {"kills_agent": True}
-    machine.install_powershell(
-        "[IO.File]::AppendAllText('C/starts', 'x')\n"
-        "while (-not [IO.File]::Exists('C/go')) { Start-Sleep 0.05 }"
-    )
-    rebooting = asyncio.create_task(REBOOT.apply({}, bench.ctx))
-    await eventually(machine.path("C:/starts").exists)
-    await advance_clock(60)
-    machine.write("C:/go")
-    assert (await rebooting).message.startswith("rebooted in")
-    assert machine.path("C:/starts").read_text() == "x"
 
 
 async def test_queued_replacement_needs_a_restart_but_a_deletion_does_not(bench, machine):

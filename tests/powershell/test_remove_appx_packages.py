@@ -31,13 +31,6 @@ async def test_removes_matching_apps_in_the_requested_scope(bench, machine):
     assert machine["apps"] == kept
 
 
-@pytest.mark.tier("full")
-async def test_retries_as_system(bench, machine):
-    machine["apps"] = {"A.B_1": {"name": "A.B"}, "A.C_1": {"name": "A.C", "needs_system": True}}
-    await bench.converge("remove_appx_packages", packages=["A.?"])
-    assert machine["apps"] == machine["tasks"] == {}
-
-
 @pytest.mark.parametrize("scope", ["both", "current_user"])
 async def test_names_the_app_that_remains_and_removes_the_rest(bench, machine, scope):
     machine["apps"] = {"A.Busy_1": {"name": "A.Busy", "in_use": True}, "A.B_1": {"name": "A.B"}}

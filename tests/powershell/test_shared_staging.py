@@ -25,28 +25,8 @@ async def test_cancelled_sync_keeps_the_old_files_and_the_next_one_resumes(team)
     assert read_tree(team.dest) == read_tree(anna / "films")
 
 
-@pytest.mark.tier("full")
-async def test_cancelled_upload_stays(team):
-    await shared_staging.check_cancelled_upload_stays(team)
-
-
-@pytest.mark.tier("full")
-async def test_overtaken_upload_is_not_sent_again(team):
-    await shared_staging.check_overtaken_upload_is_not_sent_again(team)
-
-
-@pytest.mark.tier("full")
-async def test_upload_goes_on_after_the_same_change(team):
-    await shared_staging.check_upload_goes_on_after_the_same_change(team)
-
-
 async def test_overtaken_upload_undoes_nothing(team):
     await shared_staging.check_overtaken_upload_undoes_nothing(team)
-
-
-@pytest.mark.tier("full")
-async def test_abandoned_upload_goes(team):
-    await shared_staging.check_abandoned_upload_goes(team)
 
 
 async def test_new_files_come_first(team):

@@ -27,7 +27,7 @@ def target(shared_target, machine):
     return Borrowed(shared_target)
 
 
-@pytest.mark.tier("full", "follower")
+@pytest.mark.full_for("follower")
 @pytest.mark.parametrize(
     ("failing", "count"),
     [

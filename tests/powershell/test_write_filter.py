@@ -3,20 +3,9 @@
 import pytest
 
 from preflight.targets.windows.target import filtered_paths, write_filter_warnings
-from preflight.warnings import NamedWarning
-from tests.support.windows.targets import open_target, shares_powershell
+from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
-
-
-@pytest.mark.tier("full")
-async def test_warns_on_connecting(machine):
-    machine.write("C:/Windows/System32/uwfmgr.exe")
-    machine["write_filter"] = {"enabled": True, "protected": True}
-    async with open_target(machine, "local") as target:
-        (warning,) = target.notices
-    assert isinstance(warning, NamedWarning)
-    assert "changes to C: on kiosk" in warning.text
 
 
 @pytest.mark.parametrize("state", [{"enabled": True}, {"protected": True}])

@@ -1,82 +1,127 @@
-"""A pytest plugin that selects tests by their ``tier`` markers. CONTRIBUTING.md has examples.
+"""A pytest plugin that selects tests by their tier. CONTRIBUTING.md has examples.
 
-The most specific tier wins: that of the variant, the function, the file, then the folder.
+A test's tier follows from its folder. The markers ``full_for`` and ``full_except`` move some
+variants of a function to the tier ``full``, but never a whole function or file.
 Each test also gets a marker named after its tier, so ``--tier ci -m ci`` leaves out the quick ones.
 """
 
 from __future__ import annotations
 
 import os
-import re
+from functools import cache
 from pathlib import Path
+from typing import NoReturn
 
 import pytest
 
 TIERS = ("quick", "ci", "full")  # each includes those before it
-_FOLDERS = {"tests/unit/": "quick", "tests/e2e/debian13/": "full"}
-_ELSEWHERE = "ci"
-_MARKER_IN_SOURCE = re.compile(r"""mark\.tier\(\s*["'](\w+)""")
+STATIC = "static"  # the linters, which are in no tier, and run only if the command line names them
+SLICES = 100  # the tier full is divided into this many slices, of about two minutes each
+_VARIANT_MARKERS = {
+    "full_for": "these variants are in the tier full",
+    "full_except": "all other variants are in the tier full",
+}
 
 
-def _tier_of_folder(file: str) -> str:
-    return next((tier for folder, tier in _FOLDERS.items() if file.startswith(folder)), _ELSEWHERE)
+@cache
+def _tier_of_path(path: Path, root: Path) -> str:
+    parts = Path(os.path.relpath(path, root)).parts
+    if parts[:2] == ("tests", "static"):
+        return STATIC
+    if "full" in parts:
+        return "full"
+    if parts[:2] == ("tests", "unit") and "ci" not in parts:
+        return "quick"
+    return "ci"
 
 
 def _named_variants(marker: pytest.Mark) -> list[str | dict]:
-    """Return the variants that a marker is limited to, each as an ID or as values of parameters."""
-    return [*marker.args[1:], *([dict(marker.kwargs)] if marker.kwargs else [])]
+    """Return the variants that a marker names, each as an ID or as values of parameters."""
+    return [*marker.args, *([dict(marker.kwargs)] if marker.kwargs else [])]
 
 
 def _is_variant(item: pytest.Item, variant: str | dict) -> bool:
-    call = getattr(item, "callspec", None)
-    if call is None:
-        return False
     if isinstance(variant, dict):
-        return variant.items() <= call.params.items()
-    return variant == call.id
+        return variant.items() <= item.callspec.params.items()
+    return variant == item.callspec.id
+
+
+def _is_named_by(item: pytest.Item, name: str) -> bool:
+    variants = (each for marker in item.iter_markers(name) for each in _named_variants(marker))
+    return any(_is_variant(item, variant) for variant in variants)
 
 
 def _tier_of(item: pytest.Item) -> str:
-    markers = list(item.iter_markers("tier"))  # the function's come before the file's
-    has_unknown_tier = any(not marker.args or marker.args[0] not in TIERS for marker in markers)
-    if has_unknown_tier or any(marker.name in TIERS for marker in item.iter_markers()):
-        pytest.fail(
-            f'{item.nodeid}: write pytest.mark.tier("NAME"), with one of {", ".join(TIERS)}',
-            pytrace=False,
-        )
+    if _is_named_by(item, "full_for"):
+        return "full"
+    if item.get_closest_marker("full_except") and not _is_named_by(item, "full_except"):
+        return "full"
+    return _tier_of_path(item.path, item.config.rootpath)
+
+
+def _refuse(item: pytest.Item, problem: str) -> NoReturn:
+    pytest.fail(f"{item.nodeid.partition('[')[0]}: {problem}", pytrace=False)
+
+
+def _refuse_markers_of_whole_tests(item: pytest.Item) -> None:
+    for node, marker in item.iter_markers_with_node():
+        if marker.name in _VARIANT_MARKERS:
+            is_for_variants = node is item and hasattr(item, "callspec") and _named_variants(marker)
+            if not is_for_variants:
+                _refuse(item, f"{marker.name} must name variants of one function: move the test")
+        elif marker.name in (*TIERS, STATIC):
+            _refuse(item, "a test's tier follows from its folder: move the test")
+
+
+def _check_variant_markers(items: list[pytest.Item]) -> None:
+    """Fail if the markers of a function name a missing variant, or leave none outside ``full``."""
+    markers = [marker for marker in items[0].iter_markers() if marker.name in _VARIANT_MARKERS]
     for marker in markers:
-        if any(_is_variant(item, variant) for variant in _named_variants(marker)):
-            return marker.args[0]
-    general = (marker.args[0] for marker in markers if not _named_variants(marker))
-    return next(general, _tier_of_folder(item.nodeid))
-
-
-def _require_named_variants(items: list[pytest.Item]) -> None:
-    """Fail if a marker names a variant that is not among the items of its function."""
-    for marker in items[0].iter_markers("tier"):
         for variant in _named_variants(marker):
             if not any(_is_variant(item, variant) for item in items):
-                function = items[0].nodeid.partition("[")[0]
-                message = f"{function} has no variant {variant!r}: correct its tier marker"
-                pytest.fail(message, pytrace=False)
+                _refuse(items[0], f"it has no variant {variant!r}: correct {marker.name}")
+    if markers and all(_tier_of(item) == "full" for item in items):
+        _refuse(items[0], "all variants are in the tier full: use a folder named full instead")
+
+
+def _slice_of(commit: str) -> int:
+    """Use only the start of the hash, so that Git's abbreviation chooses the same slice."""
+    return int(commit[:7], 16) % SLICES
 
 
 class _Selection:
-    def __init__(self, root: Path, highest: str, whole_files: set[Path]) -> None:
-        self._root = root
-        self._whole_files = whole_files
-        self._wanted = TIERS[: TIERS.index(highest) + 1]
+    def __init__(self, config: pytest.Config) -> None:
+        self._root = config.rootpath
+        self._commit: str | None = config.getoption("slice")
+        self._named: list[Path] = []  # every test in these files and folders runs
+        highest = config.getoption("tier")
+        if not highest and not self._commit:
+            highest = _default_tier(config)
+            for argument in config.args:
+                name = argument.partition("::")[0]
+                path = Path(os.path.abspath(config.invocation_params.dir / name))
+                if path.is_file() or _tier_of_path(path, self._root) == "full":
+                    self._named.append(path)
+        self._tiers = TIERS[: TIERS.index(highest) + 1] if highest else ()
 
     def pytest_report_header(self) -> str:
-        return f"tiers: {', '.join(self._wanted)} (see --tier)"
+        return f"tiers: {', '.join(self._tiers) or 'none'} (see --tier)"
+
+    def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+        if self._commit:
+            terminalreporter.line(
+                f"This run has slice {_slice_of(self._commit)} of the tier full. "
+                f"To run only the slice: uv run pytest --slice {self._commit}"
+            )
 
     def pytest_ignore_collect(self, collection_path: Path) -> bool | None:
         """Do not even import a file without a wanted test, which saves each worker seconds."""
-        if not collection_path.match("test_*.py") or collection_path in self._whole_files:
+        tier = _tier_of_path(collection_path, self._root)
+        if tier == STATIC:
+            return collection_path.is_dir() or None  # pytest does not ask about a named folder
+        if self._commit or not collection_path.match("test_*.py"):
             return None
-        file = collection_path.relative_to(self._root).as_posix()
-        marked = _MARKER_IN_SOURCE.findall(collection_path.read_text("utf-8"))
-        return {_tier_of_folder(file), *marked}.isdisjoint(self._wanted) or None
+        return not (tier in self._tiers or self._is_named(collection_path)) or None
 
     @pytest.hookimpl(wrapper=True)
     def pytest_pycollect_makeitem(self, collector: pytest.Collector):
@@ -84,20 +129,39 @@ class _Selection:
         items = yield
         if items and isinstance(items, list):
             for item in items:
+                _refuse_markers_of_whole_tests(item)
                 item.add_marker(_tier_of(item))
             # Only on request, since the variants depend on the platform and PREFLIGHT_TEST_INPUTS.
             if collector.config.getoption("strict_tiers"):
-                _require_named_variants(items)
+                _check_variant_markers(items)
         return items
 
+    @pytest.hookimpl(tryfirst=True)  # so that -k and -m do not shift the slice
     def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]):
+        in_slice = self._slice(items)
         wanted, others = [], []
         for item in items:
-            in_tier = any(marker.name in self._wanted for marker in item.iter_markers())
-            is_wanted = in_tier or item.path in self._whole_files
+            in_tier = _tier_of(item) in (*self._tiers, STATIC)
+            is_wanted = in_tier or item in in_slice or self._is_named(item.path)
             (wanted if is_wanted else others).append(item)
         config.hook.pytest_deselected(items=others)
         items[:] = wanted
+
+    def _is_named(self, file: Path) -> bool:
+        return any(path in (file, file.parent) for path in self._named)
+
+    def _slice(self, items: list[pytest.Item]) -> set[pytest.Item]:
+        """Take tests at even steps, so that each slice has its share of the slowest folders."""
+        if not self._commit:
+            return set()
+        in_full = [item for item in items if _tier_of(item) == "full"]
+        return set(in_full[_slice_of(self._commit) :: SLICES])
+
+
+def commit_hash(text: str) -> str:
+    """Check the value of ``--slice``. argparse reports a ValueError under this function's name."""
+    _slice_of(text)
+    return text
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -109,19 +173,24 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--run-slow", action="store_const", dest="tier", const="full", help="same as --tier full"
     )
     parser.addoption(
-        "--strict-tiers", action="store_true", help="fail if a tier marker names a missing variant"
+        "--slice",
+        type=commit_hash,
+        metavar="COMMIT",
+        help="run the slice of the tier full that this hash chooses, alone or with --tier",
+    )
+    parser.addoption(
+        "--strict-tiers",
+        action="store_true",
+        help="fail if a marker names a missing variant, or moves all variants to the tier full",
     )
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "tier(name, *ids, **params): when a test or a variant runs")
-    for tier in TIERS:
-        config.addinivalue_line("markers", f"{tier}: for -m only; follows from the tier marker")
-    highest = config.getoption("tier")
-    named = {config.invocation_params.dir / arg.partition("::")[0] for arg in config.args}
-    whole_files = set() if highest else {Path(os.path.abspath(path)) for path in named}
-    selection = _Selection(config.rootpath, highest or _default_tier(config), whole_files)
-    config.pluginmanager.register(selection)
+    for name, meaning in _VARIANT_MARKERS.items():
+        config.addinivalue_line("markers", f"{name}(*ids, **params): {meaning}")
+    for tier in (*TIERS, STATIC):
+        config.addinivalue_line("markers", f"{tier}: for -m only; follows from the folder")
+    config.pluginmanager.register(_Selection(config))
 
 
 def _default_tier(config: pytest.Config) -> str:

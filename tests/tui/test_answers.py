@@ -120,7 +120,7 @@ def machines_that_printed(folder: Path, text: str) -> list[str]:
     return sorted(event["target"] for event in outputs if event["lines"][0]["text"] == text)
 
 
-@pytest.mark.tier("full", size=200)
+@pytest.mark.full_for(size=200)
 @pytest.mark.parametrize("size", [12, 200])
 def test_four_keys_lead_from_the_first_screen_to_the_odd_machines(
     tmp_path: Path, size: int
@@ -160,7 +160,7 @@ def test_four_keys_lead_from_the_first_screen_to_the_odd_machines(
         terminal.sees("exit code 0", f"  {older[0]}: player 1.2.0")
 
 
-@pytest.mark.tier("full", size=200)
+@pytest.mark.full_for(size=200)
 @pytest.mark.parametrize("size", [12, 200])
 def test_exec_ends_with_the_odd_machines_on_one_screen(tmp_path: Path, size: int) -> None:
     make_fleet(tmp_path, size)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 from rich.cells import cell_len
-from textual.screen import ModalScreen
 
 from preflight.events import (
     CancelFinished,
@@ -14,7 +13,6 @@ from preflight.events import (
     PluginStopped,
     TargetOpCancelled,
 )
-from preflight_tui.console.keys.table import TABLE
 from preflight_tui.console.screens.dialogs import CancelProgress, ChoiceDialog
 from preflight_tui.demo.scene import Scene
 from preflight_tui.demo.scenes import SCENES
@@ -31,9 +29,9 @@ async def test_default_answer_cancels_nothing(console: Opener) -> None:
         assert not isinstance(ui.app.screen, ChoiceDialog)
 
 
-@pytest.mark.tier("full", path="web-002")
-@pytest.mark.tier("full", keys=["c", "C"])
-@pytest.mark.tier("full", keys=["C", "C"])
+@pytest.mark.full_for(path="web-002")
+@pytest.mark.full_for(keys=["c", "C"])
+@pytest.mark.full_for(keys=["C", "C"])
 @pytest.mark.parametrize(
     ("keys", "path"),
     [
@@ -65,20 +63,6 @@ async def test_cancel_on_a_finished_cell_offers_the_running_task(console: Opener
     async with console(scene_lines("running")) as ui:
         await ui.press("left", "left", "c")
         await ui.sees("Cancel 05 sync content on web-002?")
-
-
-@pytest.mark.tier("full")
-async def test_dialog_closes_when_the_run_ends(console: Opener) -> None:
-    for key in ("c", "C", "q"):
-        scene = SCENES["running"]()
-        async with console(scene.lines, keys=(key,)) as ui:
-            assert isinstance(ui.app.screen, ChoiceDialog)
-            before = len(scene.lines)
-            scene.finish("failed", 1, ok=2, failed=1)
-            await ui.push(scene.lines[before:])
-            await ui.sees("The run has already ended.", "FINISHED WITH FAILURES")
-            assert not isinstance(ui.app.screen, ChoiceDialog)
-            assert ui.feed.cancels == []
 
 
 async def test_dialog_updates_while_open(console: Opener) -> None:
@@ -258,16 +242,6 @@ async def test_task_being_cancelled_offers_the_progress_dialog(console: Opener) 
         assert ui.feed.cancels == []
 
 
-@pytest.mark.tier("full")
-async def test_no_key_crashes_before_the_first_event(console: Opener) -> None:
-    async with console([]) as ui:
-        for key in TABLE:
-            await ui.press(key.keys.split(",")[0])
-            while isinstance(ui.app.screen, ModalScreen):
-                await ui.press("escape")
-            assert ui.app.is_running, key.id
-
-
 async def test_dialog_ignores_idle_plugins(console: Opener) -> None:
     scene = SCENES["running"]()
     for target, task in (("web-002", 4), ("web-004", 5), ("db-01", 2)):
@@ -374,19 +348,6 @@ async def test_painting_a_partly_mounted_dialog_does_not_crash(console: Opener) 
         assert ui.app.is_running
 
 
-@pytest.mark.tier("full")
-async def test_run_can_be_cancelled_from_the_progress_dialog(
-    console: Opener,
-) -> None:
-    async with console(scene_lines("running"), keys=("c", "t", "K")) as ui:
-        await ui.until(lambda: isinstance(ui.app.screen, CancelProgress))
-        await ui.press("C")
-        await ui.sees("Cancel the whole run?")
-        await ui.press("C")
-        await ui.until(lambda: len(ui.feed.cancels) == 2)
-        assert ui.feed.cancels[1] == ("", False)
-
-
 async def test_toast_is_dismissed_by_the_next_key(console: Opener) -> None:
     async with console(scene_lines("running"), keys=("K",)) as ui:
         await ui.sees("Nothing is being cancelled.")
@@ -429,7 +390,7 @@ async def test_dialog_omits_the_stop_notice_when_nothing_runs(console: Opener) -
         assert "stopped at once" not in ui.text
 
 
-@pytest.mark.tier("full", "keep")
+@pytest.mark.full_for("keep")
 @pytest.mark.parametrize("name", ["keep", "show"])
 async def test_any_target_name_can_be_cancelled_and_retried(console: Opener, name: str) -> None:
     scene = Scene()

@@ -9,7 +9,6 @@ import pytest
 from preflight_tui.console.external import OSC_52_BYTES, copy
 from tests.support.x11 import x_server
 from tests.tui.harness import scene_lines
-from tests.tui.terminal import fixable_project, tmux
 
 pytestmark = pytest.mark.skipif(
     not all(map(shutil.which, ("Xvfb", "xclip"))), reason="needs Xvfb and xclip"
@@ -36,16 +35,3 @@ async def test_copied_is_said_only_if_a_program_took_the_text(console, tmp_path,
         assert not (tmp_path / "clip.txt").exists()
         copy(ui.app, "the desktop is gone", tmp_path)
         await ui.sees("Sent 1 line to the terminal, which may ignore it")
-
-
-@pytest.mark.tier("full")
-@pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")
-def test_tmux_gets_the_text(tmp_path):
-    with tmux(tmp_path) as terminal:
-        terminal.start(fixable_project(tmp_path))
-        terminal.sees("FINISHED")
-        terminal.press_for_toast("y", "to tmux (prefix ] pastes)")
-        terminal.keys("q")
-        terminal.sees("exit code 1", "ready>")
-        terminal.run("clear; tmux show-buffer | grep -q gate; echo grep says $?")
-        terminal.sees("grep says 0")

@@ -1,20 +1,11 @@
 """The options that a confirmation offers: a read-only script, and an apply that waits."""
 
-import json
-import socket
-from pathlib import Path
-
 import pytest
-import yaml
 
-from preflight.records.run_folders import list_runs
-from preflight.request import Request
-from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home import launch
 from screenshots.shots import Shot, capture, create_app
-from tests.tui.harness import open_app, scene_lines
+from tests.tui.harness import open_app
 from tests.tui.test_home_actions import museum as museum
-from tests.tui.test_script import create_run
 from tests.tui.test_snapshots import pytestmark as snapshot_marks
 
 
@@ -29,58 +20,12 @@ async def test_read_only_holds_for_one_script(museum):
     ]
 
 
-@pytest.mark.tier("full")
-async def test_a_script_from_a_run_can_be_read_only(console, tmp_path):
-    (tmp_path / "site.yml").write_text("tasks: []\n")
-    options = create_run(tmp_path, Request(playbook=tmp_path / "site.yml"))
-    async with console(scene_lines("running"), options=options) as ui:
-        await ui.press("!", "w", "enter", "o", "r")
-        await ui.until(lambda: ui.app.next_command)
-    tasks = yaml.safe_load(Path(ui.app.next_command[1]).read_text())["tasks"]
-    assert {task["read_only"] for task in tasks} == {True}
-
-
-@pytest.mark.tier("full")
-async def test_the_wait_survives_other_answers_and_can_be_taken_back(museum):
-    async with open_app(museum, (80, 24)) as ui:
-        await ui.press("down", "space", "down", "space", "A", "enter", "o", "escape")
-        await ui.sees("Apply to 2 machines", "Wait for machines that are off")
-        await ui.press("o", "8", "enter", "w")
-        await ui.sees("Waits up to 8 hours")
-        assert not museum.started
-        await ui.press("y", "A", "enter", "o", "enter", "o", "y")
-    waiting, plain = museum.started
-    assert (waiting[-1], "--waves" in waiting) == ("--wait-for-targets=8h", True)
-    assert plain == ["apply", "site.yml", "-t", "lobby-02,lobby-03"]
-
-
 async def test_many_warnings_leave_the_answers_on_the_screen(museum, monkeypatch):
     monkeypatch.setattr(launch, "cautions", lambda *_: [[("Careful.", "warning")]] * 20)
     async with open_app(museum, (80, 24)) as ui:
         await ui.press("a", "A", "enter")
         await ui.sees("Careful.", "Not now")
         assert "Wait for machines that are off" in ui.text
-
-
-@pytest.mark.tier("full")
-async def test_an_apply_waits_for_the_machine_that_is_off(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    Path("site.yml").write_text("tasks: [{shell: {script: touch done}}]")
-    with socket.socket() as closed:
-        closed.bind(("127.0.0.1", 0))
-        off = {"name": "off", "address": "127.0.0.1", "port": closed.getsockname()[1]}
-        hosts = [{"name": "on", "transport": "local"}, off]
-        Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
-        async with open_app(ConsoleApp(), (80, 24)) as ui:
-            await ui.press("a", "A")
-            await ui.sees("Apply to 2 machines")
-            await ui.press("o", "enter", "y")
-            await ui.until(Path("done").exists)
-            [run] = list_runs(tmp_path)
-            await ui.until(lambda: b'"target_waiting"' in run.record.read_bytes())
-            assert not ui.app.over
-            await ui.press("ctrl+c", "y")
-            await ui.until(lambda: ui.app.over)
 
 
 SHOTS = {
@@ -92,7 +37,7 @@ SHOTS = {
 }
 
 
-@pytest.mark.tier("full", "script", "apply", "how-long")
+@pytest.mark.full_for("script", "apply", "how-long")
 @pytest.mark.parametrize("name", [pytest.param(name, marks=snapshot_marks) for name in SHOTS])
 def test_dialog_matches_snapshot(name, snap_compare):
     shot = Shot("museum", keys=SHOTS[name])

@@ -8,8 +8,6 @@ import time
 from pathlib import Path
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from preflight.records.run_folders import RECORD_NAME
 from preflight_tui.console.feed.bridge import FULL_BYTES, Bridge
@@ -119,16 +117,6 @@ async def test_arrival_wakes_on_new_lines_and_at_the_end() -> None:
         await bridge.arrival(within_s=60)
         await task
     assert bridge.ended
-
-
-@pytest.mark.tier("full")
-@given(st.lists(st.integers(min_value=0, max_value=400), max_size=8))
-def test_a_record_cut_at_any_byte_opens(cuts: list[int]) -> None:
-    whole = b"\n".join(scene_lines("lost")) + b"\n"
-    for cut in cuts:
-        store = Store(EngineClock())
-        store.feed_all(whole[: len(whole) * cut // 400].split(b"\n"))
-        assert store.unknown <= 2
 
 
 async def test_a_file_feed_continues_after_the_lines_that_were_taken(tmp_path: Path) -> None:

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
-import re
 from pathlib import Path
 
 import pytest
 
 from preflight_tui.console.actions import task_source
 from preflight_tui.console.app import ConsoleApp
-from tests.support.command import preflight
 from tests.tui.harness import open_app
 
 PLAYBOOK = """\
@@ -26,7 +23,6 @@ tasks:
     on_change: [First]
     shell: {script: echo restarted >> handler.txt}
 """
-FIXED = PLAYBOOK.replace("exit 3", "exit 0")
 
 
 class Editor:
@@ -56,93 +52,12 @@ async def start(ui, *argv):
     await ui.until(lambda: not ui.app.at_home and ui.app.over)
 
 
-async def approve(ui):
-    await ui.sees("What would change", "CHECK    FINISHED")
-    await ui.press("a", "A", "y")
-
-
 async def succeeds(ui):
     await ui.until(
         lambda: (
             not ui.app.store.is_check and (end := ui.app.store.grid.finished) and not end.exit_code
         )
     )
-
-
-@pytest.mark.tier("full")
-async def test_a_failed_task_is_edited_until_it_is_right_and_the_run_goes_on(editor):
-    broken, misspelt = (
-        PLAYBOOK.replace("    shell:\n", "   shell:\n"),
-        FIXED.replace("script: |", "scrpt: |"),
-    )
-    editor.texts = [PLAYBOOK, broken, misspelt, FIXED]
-    async with open_app(ConsoleApp(), (120, 35)) as ui:
-        await start(ui, "apply")
-        await ui.sees("E edit", "error  the script ended with exit code 3", "           exit 3")
-        row_and_details, output = ui.text.replace('"no display"', "").split("╭─ Output")
-        assert row_and_details.count("no display") == 2
-        assert output.count("exit code 3") == output.count("no display") == 1
-        await ui.press("E")
-        await ui.sees("Nothing was changed")
-        await ui.press("enter")
-        await ui.sees("The file has an error", "site.yml:5", "invalid YAML")
-        await ui.press("enter")
-        await ui.sees("-        exit 3", "+        exit 0", "Retry what is unfinished: 2 tasks")
-        await ui.press("enter")
-        await ui.sees("The run did not start", "scrpt")
-        await ui.press("enter")
-        await ui.sees("Continue with this edit?")
-        await ui.press("enter")
-        await succeeds(ui)
-    assert editor.opened == ["site.yml:4", "site.yml:4", "site.yml:5", "site.yml:6"]
-    assert Path("first.txt").read_text() == "once\n"
-
-
-@pytest.mark.tier("full")
-async def test_a_retry_of_a_reviewed_run_reviews_what_is_left(editor):
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await start(ui, "apply", "--review")
-        await approve(ui)
-        await ui.sees("FINISHED WITH FAILURES", "E edit")
-        Path("site.yml").write_text(FIXED)
-        await ui.press("R", "y")
-        await ui.sees("What would change", "Player", "Restart")
-        assert "First" not in ui.text
-        assert not Path("handler.txt").exists()
-        await approve(ui)
-        await succeeds(ui)
-    assert Path("first.txt").read_text() == "once\n"
-    assert Path("handler.txt").read_text() == "restarted\n"
-
-
-@pytest.mark.tier("full", "False", "True")
-@pytest.mark.parametrize("is_reviewed", [False, True])
-async def test_an_edit_of_a_finished_task_runs_it_again_on_the_unfinished_machines(
-    editor, is_reviewed
-):
-    hosts = "[{name: alpha, transport: local}, {name: beta, transport: local}]"
-    Path("preflight.yml").write_text(f"inventory: {{hosts: {hosts}}}")
-    text = """\
-vars: {word: wrong}
-tasks:
-  - {name: Write, file: {dest: "{{ target.name }}.txt", content: "{{ vars.word }}"}}
-  - name: Read
-    shell: {script: "grep right {{ target.name }}.txt || [ {{ target.name }} = beta ]"}
-"""
-    Path("site.yml").write_text(text)
-    editor.texts = [text.replace("wrong", "right")]
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await start(ui, "apply", *(["--review"] if is_reviewed else []))
-        if is_reviewed:
-            await approve(ui)
-        await ui.sees("FINISHED WITH FAILURES", "E edit")
-        await ui.press("E")
-        await ui.sees("again: the whole playbook, on alpha", "the whole playbook, on 2 machines")
-        await ui.press("enter")
-        if is_reviewed:
-            await approve(ui)
-        await succeeds(ui)
-    assert (Path("alpha.txt").read_text(), Path("beta.txt").read_text()) == ("right", "wrong")
 
 
 def edit_another_file(monkeypatch, path, text):
@@ -155,7 +70,7 @@ def edit_another_file(monkeypatch, path, text):
     monkeypatch.setattr(task_source, "run_program", save)
 
 
-@pytest.mark.tier("full", "host_vars/alpha.yml", "common.yml")
+@pytest.mark.full_for("host_vars/alpha.yml", "common.yml")
 @pytest.mark.parametrize("path", ["group_vars/all.yml", "host_vars/alpha.yml", "common.yml"])
 @pytest.mark.usefixtures("editor")
 async def test_an_edit_of_a_variables_file_counts_as_a_fix(monkeypatch, path):
@@ -189,39 +104,6 @@ async def test_the_diff_of_a_variables_file_shows_no_password(monkeypatch):
         assert "hunter2" not in ui.text
 
 
-@pytest.mark.tier("full")
-async def test_a_refused_retry_leaves_the_machine_failed_and_leads_to_the_whole_playbook(editor):
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await start(ui, "apply")
-        await ui.press("R")
-        await ui.sees("Retry all unfinished")
-        Path("site.yml").write_text(FIXED.replace("echo once", "echo again"))
-        await ui.press("y")
-        await ui.until(lambda: ui.app.over and ui.app.store.grid.rows[0].status == "refused")
-        status = await asyncio.to_thread(preflight, Path.cwd(), "status")
-        assert re.search(r"alpha +online +failed .* Player: no display", status.out)
-        await ui.press("r")
-        await ui.sees("Apply again")
-        await ui.press("y")
-        await succeeds(ui)
-    assert Path("first.txt").read_text() == "once\nagain\n"
-
-
-@pytest.mark.tier("full")
-async def test_a_halted_rollout_goes_on_by_the_same_apply(editor):
-    hosts = "[{name: alpha, transport: local}, {name: beta, transport: local}]"
-    Path("preflight.yml").write_text(f"inventory: {{hosts: {hosts}}}")
-    editor.texts = [FIXED]
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await start(ui, "apply", "--waves=1,rest")
-        await ui.press("E")
-        await ui.sees("Continue with this edit?", "Apply again", "Edit again")
-        assert "Retry" not in ui.text
-        await ui.press("enter")
-        await succeeds(ui)
-        assert ui.app.store.waves.plan is not None
-
-
 async def test_a_step_of_a_built_in_action_opens_where_the_action_is_used(editor):
     inputs = "{repo: /nonexistent/site.git, dest: copy}"
     text = f"name: Site\ntasks:\n  - {{uses: preflight/linux-git-sync, with: {inputs}}}\n"
@@ -233,7 +115,7 @@ async def test_a_step_of_a_built_in_action_opens_where_the_action_is_used(editor
     assert editor.opened == ["site.yml:3"]
 
 
-@pytest.mark.tier("full", "r")
+@pytest.mark.full_for("r")
 @pytest.mark.parametrize("key", ["R", "r"])
 async def test_after_a_source_file_was_fixed_no_retry_starts_only_to_be_refused(editor, key):
     Path("word.txt").write_text("wrong")

@@ -13,15 +13,9 @@ from preflight.run.sudo.messages import Nobody
 from preflight.watch.refresh.messages import Done, Order, Orders
 from preflight.watch.refresh.sources import Sources
 from preflight.watch.refresh.visits import Visits
-from preflight_tui.console.app import ConsoleApp
-from preflight_tui.console.home.health import doubt_health
 from tests.support.command import RunningCommand, preflight
 from tests.support.secret_project import encrypt, make_project, ssh_key
 from tests.support.waiting import eventually
-from tests.tui.harness import open_app
-from tests.tui.test_home_live import an_hour_later
-from tests.tui.test_wall import wall
-from tests.tui.test_wall_health import settle
 
 FILES = {
     "preflight.yml": """\
@@ -39,7 +33,6 @@ health:
     "actions/probe/action.yml": "tasks: [{shell: {script: ': probe'}, read_only: true}]",
     "film": "winter",
 }
-CLOSED = "watch: {hours: {beta: {timezone: UTC, open: []}}}\ninventory:"
 
 
 @pytest.fixture(autouse=True)
@@ -86,7 +79,7 @@ def git(*args):
     subprocess.run(["git", *identity, *args], check=True, capture_output=True)
 
 
-@pytest.mark.tier("full", "variable")
+@pytest.mark.full_for("variable")
 @pytest.mark.parametrize(
     "change",
     [
@@ -132,14 +125,6 @@ async def test_checks_that_cannot_be_loaded_count_as_edited():
     assert (await refresh(asked=["alpha"]), checked()) == ("", [])
 
 
-@pytest.mark.tier("full")
-async def test_a_new_playbook_waits_while_the_other_goes_on():
-    await refresh(asked=["alpha"])
-    edit("new.yml", "", FILES["site.yml"].replace("echo {{ target.name }}", "echo new"))
-    assert (await refresh(), checked()) == ("unasked", ["alpha", "alpha"])
-    assert (await refresh(asked=["alpha"]), checked()) == ("", ["alpha", "new"])
-
-
 @pytest.mark.parametrize(
     ("command", "skipped"),
     [
@@ -168,76 +153,6 @@ async def test_only_the_machine_that_a_rollout_is_changing_is_left_out():
     finally:
         Path("go").touch()
         await apply
-
-
-@pytest.mark.tier("full")
-async def test_home_leaves_closed_machines_alone_and_says_that_edited_checks_wait():
-    edit("preflight.yml", "inventory:", CLOSED)
-    async with open_app(ConsoleApp(), (120, 35)) as ui:
-        home, live = ui.app.home, ui.app.home.live
-        await ui.press("r")
-        await ui.sees("LIVE, 1 closed", "2 healthy")
-        an_hour_later(live)
-        await ui.until(lambda: not live.is_busy)
-        assert checked() == ["alpha", "alpha", "beta"]
-        edit()
-        doubt_health(home, ["alpha", "beta"])
-        await ui.sees("checks edited: r runs them")
-        assert "LIVE" not in ui.text
-        assert checked() == []
-        await ui.press("r")
-        await ui.sees("LIVE")
-        assert checked() == ["alpha", "beta"]
-
-
-@pytest.mark.tier("full")
-async def test_home_does_not_call_a_machine_out_of_service_closed():
-    async with open_app(ConsoleApp(), (120, 35)) as ui:
-        await ui.press("r")
-        await ui.sees("LIVE", "2 healthy")
-        edit("preflight.yml", "name: beta", "name: beta, out_of_service: repair")
-        await ui.press("ctrl+r")
-        await ui.sees("LIVE", "1 out of service")
-        assert "closed" not in ui.text
-
-
-@pytest.mark.tier("full")
-async def test_home_takes_a_machine_with_unreadable_hours_as_open():
-    edit("preflight.yml", "inventory:", CLOSED.replace("[]", "9-5"))
-    async with open_app(ConsoleApp(), (120, 35)) as ui:
-        await ui.press("r")
-        await ui.sees("LIVE", "2 healthy")
-        assert "1 closed" not in ui.text
-
-
-@pytest.mark.tier("full")
-async def test_the_wall_follows_the_same_rule_and_h_leaves_it():
-    edit("preflight.yml", "inventory:", CLOSED)
-    await run("facts")
-    async with wall() as ui:
-        await settle(ui)
-        assert await ui.after(0) == checked() == ["alpha", "beta"]
-        assert await ui.after(900) == checked() == ["alpha"]
-        edit()
-        await ui.after(900)
-        await ui.sees("checks edited: r runs them")
-        assert checked() == []
-        await ui.press("r")
-        await settle(ui)
-        assert checked() == ["alpha", "beta"]
-        await ui.press("enter", "H")
-        await ui.until(lambda: ui.app.home.is_visible)
-
-
-@pytest.mark.tier("full")
-async def test_a_refresh_notices_new_content():
-    await run("apply", "site.yml")
-    async with open_app(ConsoleApp(), (120, 30)) as ui:
-        await ui.sees("2 up to date")
-        ui.app.home.live.refresh = lambda names: None  # what a contact finds could also assess
-        edit("film", "winter", "midsummer")
-        await ui.press("r")
-        await ui.sees("2 to check")
 
 
 async def test_checks_that_only_the_command_health_has_run_are_repeated():
@@ -270,18 +185,6 @@ async def test_asking_keeps_what_a_run_has_asked_for_meanwhile():
     await run("health", "site.yml", "-t", "alpha")
     await sources.health.record_asked()
     assert (await refresh(), checked()) == ("", ["alpha", "alpha"])
-
-
-@pytest.mark.tier("full")
-async def test_home_calls_checks_that_were_never_asked_for_new():
-    async with open_app(ConsoleApp(), (120, 35)) as ui:
-        await ui.press("r")
-        await ui.sees("LIVE", "2 healthy")
-        edit("new.yml", "", FILES["site.yml"].replace("echo {{ target.name }}", "echo new"))
-        doubt_health(ui.app.home, ["alpha"])
-        await ui.sees("new checks: r runs them")
-        await ui.press("r")
-        await ui.sees("LIVE")
 
 
 @pytest.mark.parametrize(("command", "meanwhile"), [("health", "healthy"), ("apply", "unknown")])

@@ -1,6 +1,5 @@
 """Facts as columns of the list of machines, with real refreshes."""
 
-import asyncio
 import json
 from pathlib import Path
 
@@ -18,8 +17,6 @@ from preflight_tui.views.status import fleet
 from preflight_tui.views.status.fact_columns import known_values, sorted_by
 from preflight_tui.views.text.cells import cell_width
 from preflight_tui.views.text.parts import text_of
-from tests.support.command import preflight
-from tests.support.secret_project import encrypt, ssh_key
 from tests.tui.harness import open_app
 from tests.tui.test_home_live import an_hour_later
 
@@ -149,33 +146,6 @@ async def test_refreshes_read_the_shown_facts_but_run_no_edited_command(tmp_path
         await ui.press("r")
         await ui.sees("third")
     assert not Path("hidden").exists()
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("passphrase", ["", "sesame"])
-async def test_a_refresh_stores_no_secret_and_keeps_the_other_facts(tmp_path, passphrase):
-    define_facts(url="cat url", api_token="echo abcdef", kept="echo old")
-    Path("url").touch()
-    assert (await asyncio.to_thread(preflight, tmp_path, "facts")).code == 0
-    encrypt("correct-horse", tmp_path / "wifi.age", ssh_key(tmp_path / "key", passphrase))
-    config = json.loads(Path("preflight.yml").read_text())
-    config["secrets"] = {"identity": "key", "entries": {"wifi": {"file": "wifi.age"}}}
-    Path("preflight.yml").write_text(json.dumps(config))
-    Path("url").write_text("is correct-horse ftp://me:hunter2@host")
-    save_columns(tmp_path, Columns(facts=("own.url", "own.api_token")))
-    async with open_app(ConsoleApp(), (120, 35)) as ui:
-        await ui.press("r")
-        if passphrase:
-            await ui.sees("esc cancels")
-            await ui.until(lambda: ui.app.monotonic() > ui.app.screen.stray_until)
-            await ui.press(*passphrase, "enter")
-        await ui.sees("is ***")
-    stored = last_seen_path(tmp_path).read_text()
-    assert not any(secret in stored for secret in ("correct-horse", "hunter2", "abcdef"))
-    assert any(
-        (each.own_facts["kept"], set(each.own_fact_times)) == ("old", {"url", "api_token"})
-        for each in read_last_seen(tmp_path).values()
-    )
 
 
 async def test_sorting_reads_unknown_values_and_the_cursor_stays_on_top():

@@ -16,7 +16,6 @@ from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home import commits, git_status
 from preflight_tui.views.changes.commit_text import commit_lines
 from preflight_tui.views.text.parts import text_of
-from tests.support.command import preflight
 from tests.support.git_server import git
 from tests.support.secret_project import encrypt, ssh_key
 from tests.tui.harness import open_app
@@ -89,21 +88,6 @@ async def test_a_colleagues_commit_is_shown_once_the_operator_has_fetched_it(ori
         await ui.sees("-winter", "+spring", "uncommitted edits", "may hold a secret")
         assert "\x1b" not in ui.text
         assert "correct-horse" not in ui.text
-
-
-@pytest.mark.tier("full")
-async def test_the_diff_of_an_own_apply_opens_from_its_commit(origin, monkeypatch):
-    monkeypatch.chdir(origin)
-    task = {"name": "Set the page", "file": {"dest": f"{origin.parent}/out", "content": "new page"}}
-    commit(origin, "Add the playbook", {"site.yml": json.dumps({"tasks": [task]})})
-    assert preflight(origin, "apply", "site.yml").code == 0
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await ui.press("6")
-        await ui.sees("Add the playbook")
-        await ui.press("enter")
-        await ui.sees("site.yml  new", "d the apply's diff")
-        await ui.press("d")
-        await ui.sees("+new page")
 
 
 async def test_a_git_that_hangs_blocks_no_key(origin, monkeypatch):

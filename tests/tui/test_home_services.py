@@ -176,7 +176,7 @@ def test_a_machine_that_has_turned_out_to_be_windows_has_no_services():
     assert services.services_on(home, names) == {Service("a"): [linux.host.name]}
 
 
-@pytest.mark.tier("full", has_app=True)
+@pytest.mark.full_for(has_app=True)
 @pytest.mark.parametrize("has_app", [False, True])
 async def test_a_restart_asks_for_apps_only_if_a_playbook_has_one(has_app):
     hosts = [{"name": "b", "address": "127.0.0.1"}]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -18,7 +17,7 @@ from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
 from tests.tui.harness import Opener
 from tests.tui.hostile_run import RAW, harmful, hostile_run
-from tests.tui.terminal import PYTHON, ROOT, on_pty
+from tests.tui.terminal import PYTHON
 
 # view -> (whether the run has finished, keys that open the view, expected text)
 VIEWS: dict[str, tuple[bool, tuple[tuple[str, ...], ...], list[str]]] = {
@@ -52,8 +51,7 @@ VIEWS: dict[str, tuple[bool, tuple[tuple[str, ...], ...], list[str]]] = {
 }
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "a plugin that failed", "commands", "the header")
+@pytest.mark.full_except("a plugin that failed", "commands", "the header")
 @pytest.mark.parametrize("view_name", VIEWS)
 async def test_untrusted_text_is_sanitized(console: Opener, view_name: str) -> None:
     over, steps, expected = VIEWS[view_name]
@@ -119,31 +117,3 @@ def test_run_list_and_replay_are_sanitized(tmp_path: Path) -> None:
         assert word in shown
         for raw in (*RAW, b"\x1b"):
             assert raw not in shown, (command, raw)
-
-
-@pytest.mark.tier("full")
-@pytest.mark.xdist_group("terminal")
-def test_no_hostile_byte_reaches_a_real_terminal(tmp_path: Path) -> None:
-    folder = write_record(tmp_path, finished=True)
-    command = [sys.executable, "-m", "preflight_tui.console", "--folder", str(folder)]
-    with on_pty(command, ROOT, (160, 60)) as terminal:
-        terminal.sees("Machines", "host4")
-        for key, shown in (
-            ("2", " Output "),
-            ("3", "problem"),
-            ("4", "× capability"),
-            ("5", "not JSON"),
-            ("6", "Problems"),
-            ("1", "host4"),
-            ("K", "handleop"),
-        ):
-            terminal.press(key, shown)
-        terminal.type("\x03")
-        assert terminal.wait() == 1
-    # Textual itself sets the shape of the pointer, and the console the window's title.
-    data = re.sub(rb"\x1b\]22;[a-z]+\x07", b"", terminal.data)
-    data, titles = re.subn(rb"\x1b\]2;[^\x00-\x1f\x7f]+\x1b\\", b"", data)
-    assert titles
-    assert b"playbook" in data.rpartition(b"\x1b[?1049l")[2]
-    for raw in RAW:
-        assert raw not in data, raw

@@ -146,7 +146,7 @@ async def test_the_help_fits_one_screen_and_lists_each_key_once(console: Opener,
             await ui.sees(*(f"{state.symbol}  {state.label}" for state in legend()))
 
 
-@pytest.mark.tier("full", "2-wrap long lines")
+@pytest.mark.full_for("2-wrap long lines")
 @pytest.mark.parametrize(
     ("tab", "text"),
     [("1", "next failure"), ("2", "wrap long lines"), ("3", "inspect"), ("5", "or the frames")],
@@ -301,10 +301,9 @@ async def test_user_key_replaces_the_default(console: Opener) -> None:
         assert isinstance(ui.app.screen, ChoiceDialog)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", keys="c alt+t C C")
-@pytest.mark.tier("ci", keys="c c")
-@pytest.mark.tier("ci", keys="tab down up c c")
+@pytest.mark.full_except(keys="c alt+t C C")
+@pytest.mark.full_except(keys="c c")
+@pytest.mark.full_except(keys="tab down up c c")
 @pytest.mark.parametrize(
     ("keys", "expected"),
     [
@@ -329,8 +328,7 @@ async def test_burst_of_keys_is_handled_in_order(
         assert ui.feed.cancels == [expected]
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "/", "\\r", "t\\x1b[B")
+@pytest.mark.full_except("/", "\\r", "t\\x1b[B")
 @pytest.mark.parametrize("key", ["\r", " ", "1", "0", "/", "?", "-", "]", "t\x1b[B"])
 async def test_escape_dismisses_a_dialog_when_sent_together_with_another_key(
     console: Opener, key: str

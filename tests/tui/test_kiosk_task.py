@@ -82,7 +82,6 @@ def with_result(lines, step, machines=("hall", "lobby"), **fields):
     return [encode(edited(decode(line))).rstrip() for line in lines]
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("name", DESCRIPTIONS)
 def test_report_and_markdown_tell_of_files_and_settings(name):
     lines, expected = record_lines(name), DESCRIPTIONS[name]
@@ -158,7 +157,6 @@ def test_a_machine_differs_by_its_setting_or_else_by_our_file():
     assert "on lobby:\n    ~ site/index.html\n    1 system file." in text
 
 
-@pytest.mark.tier("quick")
 def test_packages_errors_and_lost_files_are_not_folded_away():
     packages = [Change(path="mpv", after="1"), *(Change(path=c, before="1") for c in "abcdefghi")]
     lost = [Change(path=f"/var/lib/preflight-kiosk/site/{n}", before="1") for n in range(20)]
@@ -173,7 +171,6 @@ def test_packages_errors_and_lost_files_are_not_folded_away():
     assert "40 deletions in all" in text
 
 
-@pytest.mark.tier("quick")
 def test_only_a_whole_check_says_that_the_screen_stays():
     lines = with_result(record_lines("drift"), "start-the-session-afresh", status="ok")
     assert "Nothing restarts." in report(lines)

@@ -22,34 +22,11 @@ from preflight_tui.views.run_screens.sudo_question import QuestionText
 from screenshots.home_scenes import FixedHome
 from tests.support.waiting import yield_to_loop
 from tests.tui.harness import open_app, open_console
-from tests.tui.test_home_live import break_down
 from tests.tui.test_waves import halted
 
 SIZES = [(80, 24), (120, 35), (61, 17), (200, 16), (60, 60), (30, 8), (5, 40), (90, 2), (1, 1)]
 BURSTS, GESTURES = 5, 6
 SEEDS = [0, 1]
-# A screen's class, its scene, and the keys that open it.
-HOME = {
-    "TargetsScreen": ("museum", "1"),
-    "PlaybooksScreen": ("museum", "2"),
-    "ProjectPluginsScreen": ("museum", "3"),
-    "ProjectRunsScreen": ("museum", "4"),
-    "ActionsScreen": ("museum", "5"),
-    "WelcomeScreen": ("no-project", ""),
-    "BrokenProjectScreen": ("broken-project", ""),
-    "WallScreen": ("fleet-3", "1 v"),
-    "WallScreen at full size": ("fleet-3", "1 v o"),
-    "LogViewer": ("museum", "1 l enter"),
-    "DetailsDialog": ("museum", "1 enter"),
-    "ChoiceDialog of the menu": ("museum", "1 m"),
-    "ChoiceDialog of an apply": ("museum", "2 A"),
-    "Picker": ("museum", "2 t"),
-    "Form": ("museum", "1 n"),
-    "CommandPrompt": ("museum", "1 !"),
-    "Palette": ("museum", ":"),
-    "HelpDialog": ("museum", "?"),
-    "SudoDialog": ("museum", ""),
-}
 RUN = {
     "RunScreen": (SCENES["failures"], "1"),
     "OutputScreen": (SCENES["hostile"], "2"),
@@ -139,23 +116,7 @@ async def rattle(ui, name, keys, chance, send_news):
         assert app.return_code is None
 
 
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("name", HOME)
-async def test_home_survives_the_mouse(name, seed):
-    (scene, keys), chance = HOME[name], random.Random(f"{name} {seed}")
-    async with open_app(FixedHome(scene, Options()), (100, 30)) as ui:
-
-        def change_health():
-            if targets := ui.app.home.overview.targets:
-                verdict = chance.choice(["healthy", "unhealthy"])
-                break_down(ui.app.home, chance.choice(targets).host.name, "dark", verdict)
-
-        await rattle(ui, name, keys, chance, change_health)
-
-
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "StreamScreen-0")
+@pytest.mark.full_except("StreamScreen-0")
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", RUN)
 async def test_a_run_survives_the_mouse(name, seed):

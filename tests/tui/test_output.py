@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight.events import Change, ItemFinished, Line, LinePart, TaskOutput, TaskProgress, encode
+from preflight.events import Change, ItemFinished, Line, LinePart, TaskOutput, TaskProgress
 from preflight_tui.console.interface import Options
 from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.demo.scene import Scene
@@ -130,8 +130,7 @@ async def test_find_counts_the_matches_and_goes_from_one_to_the_next(console: Op
         await ui.until(lambda: output_pane(ui).find is None)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "further than is shown-False", "one long line-True", "start-True")
+@pytest.mark.full_except("further than is shown-False", "one long line-True", "start-True")
 @pytest.mark.parametrize("wrapped", [True, False])
 @pytest.mark.parametrize(
     "needle",
@@ -192,30 +191,6 @@ async def test_search_without_matches_says_so(console: Opener) -> None:
     async with console(long_scene(100).lines, keys=("2",)) as ui:
         await ui.press("slash", *"absent", "enter")
         await ui.sees('"absent" was not found in this run.')
-
-
-@pytest.mark.tier("full")
-async def test_a_filter_shows_only_the_lines_that_match_and_follows_new_ones(
-    console: Opener,
-) -> None:
-    scene = long_scene(1000)
-    async with console(scene.lines, keys=("2",)) as ui:
-        await ui.press("ampersand", *"77 !770", "enter")
-        await ui.sees("&77 !770 18 of 1 001 lines", "line 77 ", "line 779", "FOLLOW")
-        assert "line 770" not in ui.text
-        assert "line 999" not in ui.text
-        before = len(scene.lines)
-        scene.output("web", 0, "new line 77", "another")
-        await ui.push(scene.lines[before:])
-        await ui.sees("&77 !770 19 of 1 003 lines", "new line 77")
-        assert "another" not in ui.text
-        await ui.press("slash", *"778", "enter")
-        await ui.sees("/778 1 of 1")
-        await ui.press("escape")
-        await ui.sees("&77 !770 19 of 1 003 lines")
-        await ui.press("escape", "f")
-        await ui.sees("1 003 lines", "another", "FOLLOW")
-        assert "&" not in ui.text.replace("& filter", "")  # the key bar offers it
 
 
 async def test_filter_without_matches_shows_a_hint(
@@ -369,9 +344,8 @@ async def test_large_copy_goes_to_a_file(
 VIEW_KEYS = [(), ("2",), ("3",), ("4",), ("5",), ("6",), ("d",), ("c",), ("2", "slash")]
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", keys=())
-@pytest.mark.tier("ci", size=(120, 36), keys=("2", "slash"))
+@pytest.mark.full_except(keys=())
+@pytest.mark.full_except(size=(120, 36), keys=("2", "slash"))
 @pytest.mark.parametrize("keys", VIEW_KEYS)
 @pytest.mark.parametrize("size", [(80, 24), (120, 36)])
 async def test_no_control_character_reaches_the_screen(
@@ -392,24 +366,6 @@ async def test_line_filter_removes_control_characters(console: Opener) -> None:
         for each in filters:
             segments = each.apply(segments, Color.parse("black"))
         assert [segment.text for segment in segments] == ["a]0;xb2Jc", "plain"]
-
-
-@pytest.mark.tier("full")
-async def test_console_stays_responsive_with_a_million_lines(console: Opener) -> None:
-    scene = Scene()
-    scene.start(["web"], [("print", "shell")])
-    scene.contact("web")
-    scene.begin("web", 0, "apply")
-    task = scene.tasks[0].key
-    batch = [Line("out", "the quick brown fox jumps over the lazy dog") for _ in range(500)]
-    line = encode(TaskOutput(target="web", task=task, lines=batch)).rstrip(b"\n")
-    async with console(scene.lines, keys=("2",), time_sliced=True) as ui:
-        ui.feed.push([line] * 2000)
-        await ui.sees("FOLLOW")
-        await ui.press("1")
-        await ui.sees("Machines × tasks")
-        await ui.until(lambda: len(ui.app.store.log(("web", task))) == 1_000_001)
-        await ui.sees("1 000 001 lines")
 
 
 async def test_a_traceback_is_readable_in_a_narrow_terminal(console: Opener) -> None:

@@ -137,20 +137,6 @@ async def test_a_plugin_is_repaired_at_home(opened):
     assert opened == ["preflight-plugin-probe"]
 
 
-@pytest.mark.parametrize("tab", ["3", "4"])
-@pytest.mark.tier("full")
-async def test_a_plugin_is_repaired_from_a_run(tmp_path, opened, tab):
-    run(tmp_path)
-    async with open_app(ConsoleApp()) as ui:
-        ui.app.show_run(next(tmp_path.rglob(RECORD_NAME)).parent)
-        await ui.until(lambda: ui.app.over and ui.app.store.plugins.used)
-        await ui.press(tab, "y")
-        await ui.until(lambda: "Traceback" in ui.app.clipboard)
-        await ui.press("E", "space")
-        await ui.sees("starts fine", "missing_library")
-    assert opened == ["preflight-plugin-probe"]
-
-
 async def test_a_new_start_error_comes_before_the_error_of_the_run(tmp_path):
     run(tmp_path)
     async with open_app(ConsoleApp(), (80, 24)) as ui:

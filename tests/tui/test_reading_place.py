@@ -50,9 +50,8 @@ def three_machines() -> Scene:
     return scene
 
 
-@pytest.mark.parametrize(
-    "seed", [1, *(pytest.param(n, marks=pytest.mark.tier("full")) for n in (2, 3, 4))]
-)
+@pytest.mark.full_except(seed=1)
+@pytest.mark.parametrize("seed", [1, 2, 3, 4])
 async def test_a_selected_line_stays_in_view_whatever_changes(console: Opener, seed: int) -> None:
     choose = random.Random(seed)
     scene = long_scene(0)

@@ -23,9 +23,9 @@ from preflight_tui.views.text.clock import EngineClock
 from tests.tui.harness import Opener, scene_lines
 
 
-@pytest.mark.tier("full", path="web-003")
-@pytest.mark.tier("full", keys=["r", "R"])
-@pytest.mark.tier("full", keys=["r", "down", "enter"])
+@pytest.mark.full_for(path="web-003")
+@pytest.mark.full_for(keys=["r", "R"])
+@pytest.mark.full_for(keys=["r", "down", "enter"])
 @pytest.mark.parametrize(
     ("keys", "path"),
     [
@@ -129,7 +129,7 @@ async def test_failed_retry_start_is_shown(console: Opener) -> None:
         assert "\x1b" not in ui.text
 
 
-@pytest.mark.tier("full", "fleet")
+@pytest.mark.full_for("fleet")
 @pytest.mark.parametrize("name", sorted(SCENES))
 def test_console_and_engine_agree_on_unfinished_tasks(name: str) -> None:
     lines = scene_lines(name)

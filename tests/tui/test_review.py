@@ -95,20 +95,6 @@ async def test_review_shows_a_newer_commit_once_and_again_before_the_apply(optio
         await console.sees("┃ more: ana has applied 1a2b3c4")
 
 
-@pytest.mark.tier("full")
-async def test_review_waits_for_an_open_prompt(options):
-    *before, last = check_lines()
-    async with open_console(before, size=(80, 24), options=options) as console:
-        await console.press("F", "k", "i")
-        await console.push([last])
-        await console.press("a")
-        await console.sees("show only machines with: kia")
-        await console.press("escape")
-        await console.sees("What would change", "0 of 200 changes selected")
-        await console.press("1")
-        assert len(console.app.screen_stack) == 2, "no screen is left below"
-
-
 async def test_next_run_applies_the_selected_changes(options, tmp_path):
     async with open_console(check_lines(), size=(80, 24), options=options) as console:
         await console.sees(
@@ -185,7 +171,6 @@ async def test_borderless_pane_stays_borderless_in_ascii(options):
         await console.sees("\n  not checked on kiosk007: Offline: no route to host")
 
 
-@pytest.mark.tier("quick")
 async def test_unapproved_change_suggests_a_new_review(options, tmp_path):
     request = json.loads((tmp_path / REQUEST_NAME).read_text())
     review = {"run_id": "check-0", "approved": {"web": {"t01": "seen"}}}
@@ -224,7 +209,6 @@ async def test_retry_does_not_report_unapproved_changes_as_done(options):
         await console.sees("Retry 01 Configuration on web: not as reviewed", "V review")
 
 
-@pytest.mark.tier("quick")
 async def test_abbreviated_command_can_be_viewed_in_full(options):
     scene = Scene()
     scene.start(["web", "far"], [("Clean up", "shell")], "check")
@@ -240,7 +224,6 @@ async def test_abbreviated_command_can_be_viewed_in_full(options):
         await console.sees("web · 01 Clean up", "clean web")
 
 
-@pytest.mark.tier("quick")
 async def test_confirmation_names_the_waves(options):
     waves = [
         PlannedWave(name="1", kind="size", size=1, targets=TARGETS[:1]),

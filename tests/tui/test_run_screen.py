@@ -185,7 +185,6 @@ async def test_changing_target_selects_its_most_relevant_task(console: Opener) -
         assert ui.app.cursor == (2, 6)
 
 
-@pytest.mark.tier("quick")
 async def test_scrolling_up_stops_the_cursor_from_following(console: Opener) -> None:
     scene = SCENES["running"]()
     async with console(scene.lines, keys=("enter", "home")) as ui:
@@ -198,7 +197,6 @@ async def test_scrolling_up_stops_the_cursor_from_following(console: Opener) -> 
         await ui.sees("web-002 · 06 check tls")
 
 
-@pytest.mark.tier("quick")
 async def test_unreachable_target_shows_its_reason_on_every_screen(console: Opener) -> None:
     async with console(scene_lines("failures"), live=False, size=(80, 24)) as ui:
         await ui.sees("! no route to host (2 tries)")
@@ -247,8 +245,8 @@ async def test_a_target_itself_can_be_chosen_left_of_its_first_task(console: Ope
         await ui.sees("signage_sync: plugins do not")
 
 
-@pytest.mark.tier("full", size=(120, 36))
-@pytest.mark.tier("full", size=(59, 24))
+@pytest.mark.full_for(size=(120, 36))
+@pytest.mark.full_for(size=(59, 24))
 @pytest.mark.parametrize(
     ("size", "shown", "hidden"),
     [
@@ -288,18 +286,6 @@ async def test_focus_returns_after_the_terminal_was_too_small(console: Opener) -
         await ui.sees("▸web-003")
 
 
-@pytest.mark.tier("full")
-async def test_two_hundred_targets_scroll_and_keep_the_cursor_in_sight(console: Opener) -> None:
-    async with console(scene_lines("fleet")) as ui:
-        await ui.press("end")
-        await ui.sees("▸web-200")
-        await ui.press("home")
-        await ui.sees("▸web-001")
-        await ui.press("pagedown", "pagedown")
-        row = ui.app.cursor[0]
-        await ui.sees(f"▸web-{row + 1:03}")
-
-
 async def test_escape_goes_home_and_never_quits(console: Opener) -> None:
     async with console(scene_lines("running")) as ui:
         await ui.press("2")
@@ -331,7 +317,6 @@ async def test_a_record_cut_off_in_mid_line_opens(console: Opener) -> None:
         assert ui.app.store.unknown == 1
 
 
-@pytest.mark.tier("quick")
 async def test_exited_engine_is_reported(
     console: Opener,
 ) -> None:
@@ -343,7 +328,6 @@ async def test_exited_engine_is_reported(
         assert ui.app.return_value == 70
 
 
-@pytest.mark.tier("quick")
 async def test_linux_console_keeps_letters_and_uses_ascii_symbols(
     console: Opener, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -361,40 +345,6 @@ async def test_linux_console_keeps_letters_and_uses_ascii_symbols(
         assert set(ui.text) - set(string.printable) == set("ßöü")
 
 
-@pytest.mark.tier("full")
-async def test_ascii_mode_paints_only_ascii(console: Opener) -> None:
-    async with console(scene_lines("stopping"), options=Options(ascii=True)) as ui:
-        await ui.sees("web-002")
-        assert ui.text.isascii()
-        await ui.press("K")
-        await ui.sees("1.3 s left")
-        assert ui.text.isascii()
-        await ui.press("escape", "c")
-        await ui.sees("Keep running")
-        assert ui.text.isascii()
-
-
-@pytest.mark.tier("full")
-async def test_targets_sort_by_severity_and_duration(console: Opener) -> None:
-    def order(text: str) -> list[str]:
-        lines = text.splitlines()[5:11]
-        return [line.strip("│▸ ").split()[0] for line in lines]
-
-    async with console(scene_lines("failures"), live=False) as ui:
-        inventory = order(ui.text)
-        await ui.press("s")
-        await ui.sees("Machines: worst first")
-        assert order(ui.text)[:1] == ["db-01"]
-        await ui.press("s")
-        await ui.sees("Machines: slowest first")
-        ui.app.store.grid.rows[2].elapsed_ms = 1e9
-        ui.app.paint(None)
-        await ui.pilot.pause()
-        assert order(ui.text)[0] == "web-003"
-        await ui.press("s")
-        assert order(ui.text) == inventory
-
-
 async def test_the_matrix_opens_the_wire_of_its_task(console: Opener) -> None:
     async with console(scene_lines("wire")) as ui:
         assert isinstance(ui.app.focused, Matrix)
@@ -405,22 +355,6 @@ async def test_the_matrix_opens_the_wire_of_its_task(console: Opener) -> None:
         grid = ui.app.store.grid
         assert screen.filter_text == f"{grid.rows[row].target} {grid.columns[column].key}"
         await ui.sees("shown")
-
-
-@pytest.mark.tier("full")
-async def test_subtitle_matches_the_visible_rows_after_a_resize(console: Opener) -> None:
-    async with console(scene_lines("fleet"), size=(160, 20), keys=("G",)) as ui:
-        matrix = ui.app.screen.query_one(Matrix)
-        for size in ((61, 17), (160, 40), (80, 24), (100, 30), (200, 50)):
-            keys = ui.app.screen.query_one("#keys")
-            await ui.pilot.resize_terminal(*size)
-            await ui.until(lambda keys=keys, size=size: keys.size.width == size[0])
-            await ui.pilot.pause()
-            shown = re.findall(r"^│[ ▸]((?:web|db|kiosk)-\d+)", ui.text, re.MULTILINE)
-            first, last = map(int, re.findall(r"(\d+)-(\d+) of 200", ui.text)[0])
-            names = [ui.app.store.grid.rows[number].name for number in matrix.order]
-            assert shown == names[first - 1 : last]
-            assert f"▸{names[-1]}" in ui.text
 
 
 @pytest.mark.parametrize("size", [(60, 16), (80, 24), (120, 36)])
@@ -437,7 +371,7 @@ async def test_long_playbook_name_hides_neither_state_nor_time(
         assert "展示" in first
 
 
-@pytest.mark.tier("full", "fleet")
+@pytest.mark.full_for("fleet")
 @pytest.mark.parametrize("scene", ["failures", "fleet"])
 async def test_cursor_is_visible_on_a_failed_task(console: Opener, scene: str) -> None:
     """Failed cells are always reversed, so the cursor must differ even without colour."""
@@ -458,8 +392,7 @@ async def test_cursor_is_visible_on_a_failed_task(console: Opener, scene: str) -
         assert with_cursor != failed_cell_styles()
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("quick", keys=("3",))
+@pytest.mark.full_except(keys=("3",))
 @pytest.mark.parametrize(("scene", "keys"), [("wire", ()), ("plugins", ("3",)), ("wire", ("5",))])
 async def test_zoomed_pane_fills_the_screen(
     console: Opener, scene: str, keys: tuple[str, ...]
@@ -493,7 +426,6 @@ async def test_an_action_folds_into_one_cell_and_unfolds(console: Opener) -> Non
         await ui.sees("01 02 03 04 05", "▾ Player")
 
 
-@pytest.mark.tier("quick")
 async def test_all_of_an_action_can_be_cancelled(console: Opener) -> None:
     scene = tree("a")
     scene.begin("a", 1)
@@ -521,7 +453,6 @@ async def test_ascii_mode_covers_textuals_own_widgets(console: Opener, letters: 
         assert "??" not in ui.text
 
 
-@pytest.mark.tier("quick")
 async def test_a_builtin_action_is_one_task_with_steps_on_request(console: Opener) -> None:
     scene = tree("a", "b", uses="preflight/linux-app")
     for column, status in enumerate(["ok", "changed", "changed", "skipped", "changed"]):

@@ -17,7 +17,7 @@ from preflight_tui.views.text.parts import text_of
 from tests.tui.harness import Console, Opener
 from tests.tui.test_output import output_pane
 from tests.tui.test_reading_place import SMALL, set_filter
-from tests.unit.preflight_tui.views.test_store import store_from
+from tests.unit.preflight_tui.views.ci.test_store import store_from
 
 CAUSE = "Error: Cannot find module 'left-pad'"
 ENDED = "the script ended with exit code 1"

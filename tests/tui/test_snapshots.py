@@ -19,26 +19,7 @@ pytestmark = [
 ]
 
 
-@pytest.mark.tier(
-    "quick",
-    "capabilities-80x24-light",
-    "home-action-list-wide",
-    "home-apply",
-    "home-broken",
-    "home-fleet-3-80x24",
-    "home-log-small",
-    "home-palette",
-    "home-plugins",
-    "home-target",
-    "home-wall-small",
-    "killed",
-    "output-find",
-    "review-small",
-    "run-filter",
-    "wire-80x24-dark",
-)
-@pytest.mark.tier(
-    "full",
+@pytest.mark.full_for(
     "home-add",
     "home-fleet-200-120x35",
     "home-fleet-200-80x24",
@@ -64,7 +45,6 @@ def test_screen_matches_snapshot(name: str, snap_compare: Callable[..., bool]) -
     )
 
 
-@pytest.mark.tier("quick")
 def test_every_snapshot_belongs_to_a_screen() -> None:
     folder = Path(__file__).parent / "__snapshots__" / "test_snapshots"
     stored = {path.stem for path in folder.iterdir()}

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from preflight.events import (
     Diagnostic,
     PlannedTask,
@@ -105,20 +103,6 @@ async def test_replay_is_labelled(console: Opener) -> None:
         await ui.sees("The replay is still playing. Retry after it ends.")
         await ui.press("6")
         await ui.sees("REPLAYING")
-
-
-@pytest.mark.tier("full")
-async def test_lost_engine_is_reported_on_every_screen(console: Opener) -> None:
-    async with console(scene_lines("running")) as ui:
-        ui.feed.end()
-        await ui.sees("engine exited, last event", "INCOMPLETE", "r retry", "3 in an unknown state")
-        await ui.sees("? state unknown", "engine exited mid-task", "? 05 sync content")
-        await ui.press("c")
-        await ui.sees("Cannot cancel: the engine has exited.")
-        await ui.press("6")
-        await ui.sees("Problems (4)", "it may still be running")
-        await ui.press("3")
-        await ui.sees("3 stopped")
 
 
 async def test_waiting_run_names_the_run_that_blocks_it(console: Opener) -> None:

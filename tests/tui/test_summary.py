@@ -11,7 +11,7 @@ from preflight_tui.demo.scene import Scene
 from preflight_tui.views.run_screens.summary import exit_summary, find_problems
 from tests.support.kiosk_records import record_lines
 from tests.tui.harness import Opener
-from tests.unit.preflight_tui.views.test_store import store_from
+from tests.unit.preflight_tui.views.ci.test_store import store_from
 
 
 def failed_run() -> list[bytes]:
@@ -138,32 +138,6 @@ async def test_selected_problem_shows_its_full_reason(console: Opener) -> None:
             "\n  can't write /srv/films/night.mp4: the disk is full, and nothing on it can be"
         )
         assert "enter opens" in ui.text.splitlines()[at[0]], "the list has not moved"
-
-
-@pytest.mark.tier("full")
-async def test_problem_without_a_matching_query_filters_by_rows(
-    console: Opener,
-) -> None:
-    scene = Scene()
-    names = [f"pc-{number}" for number in range(1, 8)]
-    scene.start(names, [("restart", "shell")])
-    for number, name in enumerate(names):
-        scene.unreachable(
-            name, "no route to host" if number % 3 else "its host key has changed", 0.1
-        )
-    scene.finish("failed", 1, unreachable=7)
-    async with console(scene.lines, live=False, keys=("6", "down", "enter")) as ui:
-        await ui.sees("3 of 7 machines · its host key has changed", "▸pc-1", "pc-4", "pc-7")
-        assert "pc-2" not in ui.text
-        await ui.press("F")
-        await ui.sees("show only machines with: failed, changed")
-        await ui.press("p", "escape")
-        await ui.sees("3 of 7 machines · its host key has changed")
-        await ui.press("F")
-        await ui.press(*"pc-2", "enter")
-        await ui.sees("1 of 7 machines · pc-2", "▸pc-2")
-        await ui.press("escape")
-        await ui.sees("Machines × tasks", "pc-5")
 
 
 def test_a_plugins_stack_is_left_out_of_the_reason() -> None:

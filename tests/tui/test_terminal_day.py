@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 from pathlib import Path
 
@@ -31,25 +30,11 @@ def shared():
         yield path
 
 
-def write_inventory(folder: Path, server, **fields: object) -> None:
-    host = {
-        "name": "kiosk",
-        "address": server.address,
-        "port": server.port,
-        "username": server.me,
-        "private_key": str(server.key_file),
-        "known_hosts_file": str(server.known_hosts()),
-        "ssh_config": False,
-    }
-    (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host | fields]}}))
-
-
 def start(terminal: Tmux, tmp_path: Path) -> None:
     terminal.start(["env", f"HOME={tmp_path}", f"XDG_STATE_HOME={tmp_path}", *PYTHON])
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "mouse-160x45")
+@pytest.mark.full_except("mouse-160x45")
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)], ids=["80x24", "160x45"])
 @pytest.mark.parametrize("device", ["keys", "mouse"])
 def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, size, device):
@@ -104,37 +89,3 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
         wait_until(lambda: LEAVE_ALTERNATE_SCREEN in output.read_bytes())
         terminal.assert_restored()
     assert record(folder)[-1]["status"] == "cancelled"
-
-
-@pytest.mark.tier("full")
-def test_the_shell_gets_the_terminal_and_returns_it(tmp_path, servers):
-    write_inventory(tmp_path, servers.get())
-    with tmux(tmp_path, (80, 24)) as terminal:
-        start(terminal, tmp_path)
-        terminal.sees("Machines (1)")
-        for farewell in ("exit", "~."):
-            terminal.keys("S")
-            terminal.sees("Shell on kiosk")
-            terminal.run("clear; (echo ${SSH_TTY:+remote} $(stty size); exec sleep 300)")
-            terminal.sees("remote 24 80")
-            terminal.keys("C-c")
-            terminal.run("clear; echo interrupted $((6*7))")
-            terminal.sees("interrupted 42")
-            terminal.run("exit") if farewell == "exit" else terminal.keys("~", ".")
-            terminal.sees("Machines (1)")
-        terminal.keys("S")
-        terminal.sees("Shell on kiosk")
-        terminal.run("kill -9 $PPID")  # the server's process for this session
-        terminal.sees("Press Enter to return")
-        terminal.keys("Enter")
-        terminal.sees("Machines (1)")
-        (tmp_path / "empty").touch()
-        unknown = {"known_hosts_file": str(tmp_path / "empty"), "host_key_policy": "strict"}
-        write_inventory(tmp_path, servers.get(), **unknown)
-        terminal.keys("S")
-        terminal.sees("host key", "Press Enter to return")
-        terminal.keys("Enter")
-        terminal.sees("Machines (1)")
-        terminal.keys("q")
-        terminal.sees("exit code 0")
-        terminal.assert_restored()

@@ -18,7 +18,7 @@ def start(terminal, tmp_path, *args):
     terminal.start(["env", *folders, *PYTHON, *args])
 
 
-@pytest.mark.tier("full", command=[])
+@pytest.mark.full_for(command=[])
 @pytest.mark.parametrize(("size", "command"), [((80, 24), ["demo"]), ((160, 45), [])])
 def test_the_tour_leads_through_every_step(tmp_path, size, command):
     folder, earlier = tmp_path / "empty", tmp_path / "preflight-tui/demo-fleet/earlier.yml"
@@ -52,7 +52,7 @@ def test_the_tour_leads_through_every_step(tmp_path, size, command):
     assert not list(folder.iterdir())
 
 
-@pytest.mark.tier("full", size=(80, 24))
+@pytest.mark.full_for(size=(80, 24))
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])
 def test_the_first_project_needs_no_edit(tmp_path, servers, size):
     folder, server = tmp_path / "museum", servers.isolated()

@@ -7,11 +7,11 @@ from preflight_tui.console.interface import Options
 from preflight_tui.console.panes.matrix import Matrix
 from preflight_tui.console.theme import ANSI, CONTRAST, DARK, LIGHT, STYLES
 from tests.tui.harness import scene_lines
-from tests.tui.terminal import fixable_project, on_pty
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "preflight-contrast-256", "preflight-dark-truecolor", "preflight-light-256")
+@pytest.mark.full_except(
+    "preflight-contrast-256", "preflight-dark-truecolor", "preflight-light-256"
+)
 @pytest.mark.parametrize("depth", ["truecolor", "256", "standard"])
 @pytest.mark.parametrize("theme", [DARK.name, LIGHT.name, CONTRAST.name])
 async def test_selection_and_text_differ_from_their_background(console, monkeypatch, theme, depth):
@@ -48,25 +48,6 @@ async def test_the_selection_is_underlined_in_the_terminals_own_colours(console)
             rows = map(pane.render_line, range(pane.size.height))
             (row,) = [row for row in rows if all(part.style.underline for part in row)]
             assert row.text.startswith("▸")
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize(
-    ("locale", "is_ascii"),
-    [
-        pytest.param({"LANG": "C"}, True, id="C"),
-        pytest.param({"LANG": "C.UTF-8", "LC_ALL": "POSIX"}, True, id="all"),
-        pytest.param({"LANG": "C", "LC_CTYPE": "C.UTF-8"}, False, id="ctype"),
-        pytest.param({}, False, id="unset"),
-    ],
-)
-def test_the_console_follows_the_locale_and_term(tmp_path, locale, is_ascii):
-    env = dict.fromkeys(("LANG", "LC_ALL", "LC_CTYPE", "COLORTERM"), "") | {"TERM": "xterm"}
-    with on_pty(fixable_project(tmp_path), tmp_path, env=env | locale) as terminal:
-        terminal.sees("FINISHED", ";44m")  # the selection's blue
-        terminal.type("q")
-        assert terminal.wait() == 1
-        assert terminal.data.isascii() == is_ascii
 
 
 @pytest.mark.parametrize("depth", ["truecolor", "256", "standard"])

@@ -1,21 +1,12 @@
 """The uses of Textual's private API. Run these first after upgrading Textual."""
 
-import ast
-import re
-import subprocess
 import sys
-from pathlib import Path
 
 import pytest
-from textual.app import App
 from textual.geometry import Size
-from textual.screen import Screen
 
 from preflight_tui.console import textual_adapter
 from preflight_tui.console.interface import Options
-from tests.support.wine import TIMEOUT_S as WINE_TIMEOUT_S
-from tests.support.wine import terminal as wine_terminal
-from tests.support.wine import wine  # noqa: F401
 from tests.tui.harness import scene_lines
 from tests.tui.terminal import on_pty
 
@@ -128,24 +119,6 @@ def test_posix_driver_preserves_escape(tmp_path):
     assert (tmp_path / "keys.txt").read_text("utf-8") == RECEIVED
 
 
-@pytest.mark.tier("full")
-@pytest.mark.xdist_group("wine-controller")
-def test_windows_driver_preserves_escape(wine, tmp_path):  # noqa: F811
-    (tmp_path / "record_keys.py").write_text(RECORD_KEYS)
-    with wine_terminal() as (tty, _, _):
-        subprocess.run(
-            ["wine", wine.python_exe, "record_keys.py", TYPED.encode("utf-16-le").hex()],
-            cwd=tmp_path,
-            env=wine.env | wine.python_env,
-            stdin=tty,
-            stdout=tty,
-            stderr=tty,
-            timeout=WINE_TIMEOUT_S,
-            check=True,
-        )
-    assert (tmp_path / "keys.txt").read_text("utf-8") == RECEIVED
-
-
 async def test_relayout_reaches_a_screen_below_a_dialog(console):
     async with console(scene_lines("running"), keys=("c",)) as ui:
         covered = ui.app.screen_stack[-2]
@@ -153,30 +126,6 @@ async def test_relayout_reaches_a_screen_below_a_dialog(console):
         assert covered.query_one("#keys").region.width == 110
 
 
-@pytest.mark.tier("full")
-def test_title_and_mouse_sequences_reach_the_terminal(tmp_path):
-    command = [sys.executable, "-m", "preflight_tui.console", "--scene", "green"]
-    with on_pty(command, tmp_path) as terminal:
-        terminal.sees("Machines", "\x1b[?1003h", "\x1b]2;finished")
-        terminal.type("M")
-        terminal.sees("\x1b[?1003l")
-        terminal.press("M", "\x1b[?1003h")
-        terminal.type("\x03")
-        assert terminal.wait() == 0
-
-
 async def test_mouse_key_reports_the_new_state(console):
     async with console([], keys=("M",)) as ui:
         await ui.sees("Mouse off")
-
-
-def test_no_other_module_uses_private_names():
-    adapter = Path(textual_adapter.__file__)
-    reserved = {name for name in (*dir(App()), *dir(Screen())) if re.match("_[a-z]", name)}
-    for path in set(adapter.parent.rglob("*.py")) - {adapter}:
-        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
-            if isinstance(node, ast.ImportFrom) and node.module.startswith("textual"):
-                assert not re.search(r"[ .]_", ast.unparse(node)), path
-            elif isinstance(node, ast.ClassDef) and node.bases:
-                names = set(re.findall(r"(?:(?<!os)\.|def )(_\w+)", ast.unparse(node)))
-                assert not names & reserved, path

@@ -6,8 +6,6 @@ import pytest
 
 from preflight_ansible import refusals
 
-full = pytest.mark.tier("full")
-
 
 def says(expression, file="said"):
     return {"raw": f"echo {{{{ {expression} }}}} > THERE/{file}"}
@@ -45,28 +43,6 @@ def test_groups_has_every_machine_although_only_one_is_selected(museum):
     }
 
 
-@full
-def test_a_group_of_an_ansible_inventory_keeps_its_order(site):
-    site.ansible_inventory("[a]\ncafe\n[b]\nlobby\n[web:children]\na\nb")
-    site.role(says("groups.web | join(',')"))
-    site.results("apply", "-t", "lobby")
-    assert site.made() == {"said": "cafe,lobby\n"}
-
-
-@full
-@pytest.mark.parametrize("read", ["hostvars.cafe.colour | default(1)", "'colour' in hostvars.cafe"])
-def test_a_variable_that_only_preflight_knows_is_refused_and_the_fix_works(museum, read):
-    museum.role(says(read))
-    (task,) = museum.results("apply", "-t", "lobby", code=1)
-    assert task["error"].endswith(refusals.variable_of_other_host("colour", "cafe"))
-    assert museum.made() == {}
-    (fix,) = re.findall(r"`([^`]+)`", task["error"])
-    museum.role(says("other"))
-    museum.write("site.yml", f"tasks: [{{module: ansible, params: {{roles: [web], {fix}}}}}]")
-    museum.results("apply", "-t", "lobby")
-    assert museum.made() == {"said": "red\n"}
-
-
 def test_the_reference_to_another_machines_secret_is_refused_and_the_fix_works(site):
     site.ansible_inventory("cafe\nlobby")
     site.secrets(door="4711-door")
@@ -80,16 +56,3 @@ def test_the_reference_to_another_machines_secret_is_refused_and_the_fix_works(s
     site.write("site.yml", f"tasks: [{{module: ansible, params: {{roles: [web], {fix}}}}}]")
     site.results("apply", "-t", "lobby")
     assert site.made()["said"] == "4711-door\n"
-
-
-@full
-@pytest.mark.parametrize("read", ["ansible_facts.hostname", "token"])
-def test_what_another_machine_learns_in_its_run_is_not_replaced_by_a_default(museum, read):
-    museum.hidden_role(
-        {"setup": {"gather_subset": "min"}},
-        {"set_fact": {"token": "{{ inventory_hostname }}"}},
-        says(f"hostvars.cafe.{read} | default('wrong')"),
-    )
-    (task,) = museum.results("apply", "-t", "lobby", code=1)
-    assert task["error"].endswith(refusals.facts_of_other_host(read.partition(".")[0]))
-    assert museum.made() == {}

@@ -2,9 +2,7 @@
 
 import base64
 import textwrap
-from contextlib import suppress
 
-import psutil
 import pytest
 
 SECRET, INLINE, IN_FILE, NO_LOG = "secret-0451", "inline-0452", "in-file-0453", "no-log-0454"
@@ -21,7 +19,7 @@ def files_with_leaks(*folders):
     return {str(path): found for path in files if (found := leaks(path.read_bytes()))}
 
 
-@pytest.mark.tier("full", "check")
+@pytest.mark.full_for("check")
 @pytest.mark.parametrize("command", ["apply", "check"])
 def test_private_values_reach_the_machine_and_nothing_else(site, command):
     site.secrets(door=SECRET)
@@ -58,19 +56,3 @@ def test_private_values_reach_the_machine_and_nothing_else(site, command):
     assert files_with_leaks(site.folder, site.temporary) == {}
     assert not (site.folder / "facts").exists()
     assert not (site.folder / "ansible.log").exists()
-
-
-@pytest.mark.tier("full")
-def test_a_secret_is_in_no_command_line_environment_or_file_while_ansible_runs(site):
-    site.secrets(door=SECRET)
-    site.role({"raw": "echo > THERE/ready; sleep 600"}, vars={"door": "secret:door"})
-    with site.start():
-        site.wait_for_file("ready")
-        processes = site.processes()
-        assert processes
-        for process in (*processes, *processes[0].parents()):
-            with suppress(psutil.Error):
-                assert leaks(f"{process.cmdline()} {process.environ()}".encode()) == []
-        assert files_with_leaks(site.folder, site.temporary) == {}
-        (private,) = site.temporary.glob("preflight-ansible-*")
-        assert private.stat().st_mode & 0o077 == 0

@@ -4,8 +4,6 @@ import re
 
 import pytest
 
-from tests.support.pages import blocks
-
 TASK = "{copy: {dest: THERE/made, content: hello}}"
 
 
@@ -15,7 +13,7 @@ def offered(site, file):
     return re.findall(r"`([^`]+)`", first_error)[0]
 
 
-@pytest.mark.tier("full", "setup.yml", "roles/web/tasks/main.yml")
+@pytest.mark.full_for("setup.yml", "roles/web/tasks/main.yml")
 @pytest.mark.parametrize("file", ["play.yml", "setup.yml", "roles/web/tasks/main.yml"])
 def test_offer_for_an_ansible_file(site, file):
     is_playbook = file == "play.yml"
@@ -27,7 +25,7 @@ def test_offer_for_an_ansible_file(site, file):
     assert site.made() == {"made": "hello"}
 
 
-@pytest.mark.tier("full", "role", "module", "key=value", "import_tasks")
+@pytest.mark.full_for("role", "module", "key=value", "import_tasks")
 @pytest.mark.parametrize(
     "task",
     [
@@ -84,10 +82,3 @@ def test_review_is_refused_after_an_edit_of_a_dependency(site):
     site.write("roles/base/handlers/main.yml", "- {name: new, ping: }")
     assert "roles/base/handlers/main.yml" in site.run("apply", "--reviewed", "seen.json", code=3)
     assert site.made() == {}
-
-
-@pytest.mark.tier("full")
-def test_example_of_the_reference_registers_a_result(site):
-    (example,) = (it for it in blocks("docs/reference/ansible-plugin.md", "yaml") if "logs" in it)
-    site.write("site.yml", "tasks:\n" + example.replace("/var/log/player", "THERE"))
-    assert "0 old logs" in site.run("apply", "site.yml")

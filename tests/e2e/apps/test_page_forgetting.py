@@ -1,17 +1,14 @@
 """With ``forget_visitors``, nothing of a visit stays, even during an outage."""
 
-import pytest
-
 from tests.e2e.apps import test_page_keeper as keeper
 
-pytestmark = [pytest.mark.tier("full"), *keeper.REAL_BROWSER, keeper.needs_xdotool]
+pytestmark = [*keeper.REAL_BROWSER, keeper.needs_xdotool]
 kiosk, site = keeper.kiosk, keeper.site
 
 FIELD = "document.body.innerHTML = '<textarea id=field cols=80 rows=35></textarea>'"
 ACCOUNT = "await (await fetch('/account')).text()"
 
 
-@pytest.mark.tier("ci")
 def test_visit_is_forgotten_while_the_server_is_away(kiosk, site):
     policy = "etc/chromium/policies/managed/preflight-kiosk.json"
     kiosk.create(

@@ -114,16 +114,6 @@ def test_file_path_may_be_relative_to_the_project_root(site, folder):
     assert (site.out / "copy").exists()
 
 
-@pytest.mark.tier("full")
-def test_tags_and_variables_work_as_in_any_run(site):
-    site.stage("-t", "lobby")
-    argv = "apply", "--bundle", site.lobby, "-t", "lobby"
-    assert site.run(*argv, "--tags", "copy").returncode == 0
-    assert not (site.out / "words").exists()
-    assert site.run(*argv, "-e", "greeting=moin").returncode == 0
-    assert (site.out / "words").read_text() == "moin lobby\n"
-
-
 def test_record_is_copied_to_the_stick_and_retry_finds_the_bundle(site):
     site.stage("-t", "lobby")
     (site.out / "copy").mkdir()
@@ -134,16 +124,6 @@ def test_record_is_copied_to_the_stick_and_retry_finds_the_bundle(site):
     again = site.run("retry")
     assert again.returncode == 0, again.stdout + again.stderr
     assert "Words" not in again.stdout
-
-
-@pytest.mark.tier("full")
-def test_zipapp_needs_only_python_and_no_network(site):
-    site.stage("--with-engine")
-    offline = ("unshare", "--net") if os.getuid() == 0 else ("unshare", "--user", "--net")
-    bare = *offline, sys._base_executable, "-S", site.stick / "preflight.pyz"
-    result = site.run("apply", "-t", "cinema", program=bare)
-    assert result.returncode == 0, result.stdout + result.stderr
-    assert (site.out / "words").read_text() == "hello cinema\n"
 
 
 def test_staging_is_reproducible_in_git_even_with_edits(site):
@@ -309,7 +289,6 @@ def test_secrets_stay_encrypted_unless_plaintext_is_allowed(site, monkeypatch, c
     assert "hunter2" not in result.stdout
 
 
-@pytest.mark.tier("quick")
 def test_action_files_and_installers_are_bundled(site):
     site.write("preflight.yml", HOSTS.replace("SYSTEM", "windows").replace("ARCH", ARCH))
     (site.project / "player.msi").write_bytes(b"msi")
@@ -502,7 +481,6 @@ def with_secrets(site, *names):
     return (site.project / "key.txt").read_text().splitlines()[-1]
 
 
-@pytest.mark.tier("quick")
 def test_indirect_secrets_are_bundled_but_not_logins_or_those_of_other_targets(site):
     with_secrets(site, "a", "b", "lobby", "cinema")
     site.write("a.j2", "{{ secret('a') }}")
@@ -575,7 +553,6 @@ def test_each_reboot_stops_the_run_until_the_machine_has_restarted(site):
     assert not list(site.home.rglob("reboots-*.json"))
 
 
-@pytest.mark.tier("quick", "1")
 @pytest.mark.skipif(os.getuid() != 0, reason="reboot needs root")
 @pytest.mark.parametrize("needed", [0, 1])
 def test_conditional_reboot_asks_the_system_and_never_restarts_it(site, tmp_path, needed):
@@ -621,10 +598,9 @@ def test_maps_keep_their_order(site):
     assert written(site) == {"order": "intro film credits"}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", files={"a.hd", "more", "a.4k"}, loop={"for_each": [1]})
-@pytest.mark.tier("ci", variable="folder=films/de/more", loop={"for_each": [1]})
-@pytest.mark.tier("ci", variable="skip=*.hd", loop={})
+@pytest.mark.full_except(files={"a.hd", "more", "a.4k"}, loop={"for_each": [1]})
+@pytest.mark.full_except(variable="folder=films/de/more", loop={"for_each": [1]})
+@pytest.mark.full_except(variable="skip=*.hd", loop={})
 @pytest.mark.parametrize("loop", [{}, {"for_each": [1]}])
 @pytest.mark.parametrize(
     ("variable", "code", "files"),

@@ -54,7 +54,6 @@ def test_every_stored_field_is_still_read(path):
     assert leaves(json.loads(stored)) - leaves(json.loads(rewritten)) == set()
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.skipif(
     (platform.system(), platform.machine()) != ("Linux", "x86_64"), reason="staged for linux/amd64"
 )

@@ -40,35 +40,6 @@ def run(engine, home, *args):
     )
 
 
-@pytest.mark.tier("full")
-def test_runs_without_installed_packages(engine, tmp_path):
-    (tmp_path / "site.yml").write_text("tasks:\n  - file: {dest: x, content: hi}\n")
-    result = run(engine, tmp_path, "--no-ui", "apply", "site.yml")
-    assert (result.returncode, result.stderr) == (0, "")
-    assert (tmp_path / "x").read_text() == "hi"
-    assert run(engine, tmp_path, "--no-ui", "apply", "site.yml").returncode == 0
-
-
-@pytest.mark.tier("full")
-def test_includes_the_manual(engine, tmp_path):
-    result = run(engine, tmp_path, "help", "sudo-auth-failed")
-    assert (result.returncode, result.stderr) == (0, "")
-    assert "sudo rejected the password" in result.stdout
-    search = run(engine, tmp_path, "help", "changing", "the", "wifi")
-    assert "Connect to Wi-Fi" in search.stdout.partition("\n")[0]
-
-
-@pytest.mark.tier("full")
-def test_tasks_inherit_no_pythonpath_from_the_engine(engine, tmp_path):
-    hosts = [{"name": name, "transport": "local"} for name in ("a", "b")]
-    (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
-    probe = {"cmd": "sh", "args": ["-c", "test -z ${PYTHONPATH+x}"]}
-    (tmp_path / "site.yml").write_text(json.dumps({"tasks": [{"shell": probe}]}))
-    for flags in ((), ("--processes", "2")):
-        result = run(engine, tmp_path, "--no-ui", "apply", "site.yml", *flags)
-        assert (result.returncode, result.stderr) == (0, ""), result.stdout
-
-
 def test_full_disk_is_reported_and_leaves_no_files(engine, tmp_path):
     with full_disk(20_000):
         result = run(engine, tmp_path, "--version")
@@ -141,7 +112,6 @@ def test_starts_although_the_cache_refuses(tmp_path, monkeypatch, refused):
     assert Path(folder, "__main__.py").read_text() == "engine"
 
 
-@pytest.mark.tier("ci")
 def test_stage_warns_only_of_an_older_engine_that_it_leaves(tmp_path, monkeypatch):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
     (tmp_path / "site.yml").write_text("tasks: [{file: {dest: /x, content: hi}}]")

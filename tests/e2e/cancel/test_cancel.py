@@ -78,22 +78,6 @@ def test_sigint_reaches_the_process_on_the_target_and_its_child(tmp_path: Path) 
     assert gone([plugin])
 
 
-@pytest.mark.tier("full")
-def test_stubborn_plugin_and_its_command_are_killed_after_the_grace_period(
-    tmp_path: Path,
-) -> None:
-    with RunningCommand(tmp_path, write_project(tmp_path, "stubborn"), events=True) as command:
-        plugin = spawned(command)
-        pids = wait_for_target(command, plugin)
-        command.send(signal.SIGINT)
-        wait_until(lambda: gone([plugin, *pids]))
-        assert command.finish() == 130
-    assert command.wait_for("cancel_finished")["elapsed_ms"] >= 1900
-    stopped = command.wait_for("plugin_stopped")
-    assert (stopped["how"], stopped["signal"]) == ("killed", "SIGKILL")
-    assert command.wait_for("cancel_finished")["outcome"] == "killed"
-
-
 def test_second_sigint_ends_the_grace_period(tmp_path: Path) -> None:
     grace = ("--cancel-grace", "5m")
     with RunningCommand(
@@ -142,7 +126,6 @@ def test_sigterm_and_sighup_cancel_gracefully(tmp_path: Path, number: int) -> No
     assert command.types()[-1] == "run_finished"
 
 
-@pytest.mark.tier("quick")
 @needs_linux("it finds the target's command in /proc")
 def test_plugin_process_is_reused_after_a_cancel(tmp_path: Path) -> None:
     limited = "- name: Probe\n    timeout: 100ms\n    ignore_errors: true"

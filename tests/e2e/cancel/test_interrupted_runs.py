@@ -113,8 +113,7 @@ def snapshot(folder):
     return {str(path.relative_to(folder)): path.read_text() for path in folder.glob("out/*/*")}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "1", "2")
+@pytest.mark.full_except("1", "2")
 @pytest.mark.parametrize("seed", range(SEEDS))
 def test_next_apply_completes_an_interrupted_run(tmp_path, seed):
     rng = random.Random(seed)

@@ -156,7 +156,7 @@ def test_run_continues_when_stdout_is_closed(tmp_path: Path) -> None:
     assert (tmp_path / "done").exists()
 
 
-@pytest.mark.tier("full", "15")
+@pytest.mark.full_for("15")
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_signal_during_shutdown_keeps_the_exit_code(tmp_path: Path, number: signal.Signals) -> None:
     """A console that does not read prolongs the shutdown."""

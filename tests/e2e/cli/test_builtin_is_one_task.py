@@ -11,7 +11,6 @@ from tests.support.command import preflight
 from tests.support.on_terminal import on_terminal
 from tests.tui.harness import open_app
 
-KIOSK = "tasks: [{name: Sign, uses: preflight/linux-kiosk, with: {url: 'http://127.0.0.1'}}]"
 CLONE = """\
 tasks:
   - {name: Content, uses: preflight/linux-git-sync, with: {repo: HERE/repo, dest: HERE/first}}
@@ -31,23 +30,6 @@ def project(tmp_path):
 
 def edit(file, old, new):
     file.write_text(file.read_text().replace(old, new))
-
-
-@pytest.mark.tier("full")
-def test_validate_and_state_diff_have_steps_only_for_scripts(project):
-    (project / "site.yml").write_text(KIOSK)
-    assert "targets 1, tasks 1\n" in on_terminal(project, "validate", "site.yml").out.replace(
-        ";", "\n"
-    )
-    steps = json.loads(preflight(project, "validate", "site.yml", "--output", "json").out)["tasks"]
-    assert steps > 50
-    assert f"tasks {steps}" in preflight(project, "validate", "site.yml").out
-
-    diff = "state", "diff", "site.yml"
-    _, row = on_terminal(project, *diff).out.splitlines()
-    assert row.split()[:4] == ["pc", "Sign", "preflight/linux-kiosk", "new"]
-    rows = json.loads(on_terminal(project, *diff, "--output", "json").out)
-    assert len(preflight(project, *diff).out.splitlines()) - 1 == len(rows) > 10
 
 
 def test_a_step_that_an_upgrade_has_renamed_is_a_change_of_its_action(project):

@@ -105,7 +105,6 @@ def test_markdown_reports_configuration_errors(preflight, tmp_path):
     assert result.out.startswith("**not checked**\n\n- site\\.yml\\:3\\:5\\: ")
 
 
-@pytest.mark.tier("quick")
 def test_github_and_json_errors_have_locations(preflight, tmp_path):
     (tmp_path / "site.yml").write_text("tasks:\n  - name: x\n    fil: {dest: /a}\n")
     result = preflight("validate", "site.yml", "--output", "github")

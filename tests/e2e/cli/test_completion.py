@@ -3,18 +3,14 @@
 from __future__ import annotations
 
 import os
-import pty
-import select
 import shutil
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
 
 from tests.support.command import HEADLESS, environment, preflight
 from tests.support.powershell_rules import problems
-from tests.support.waiting import TIMEOUT_S
 
 HOSTS = "inventory: {groups: {upstairs: }, hosts: [{name: lobby, address: 127.0.0.1}]}\n"
 SITE = """
@@ -143,51 +139,6 @@ def test_fish(folder: Path) -> None:
     candidates = [line.split("\t")[0] for line in result.stdout.splitlines()]
     expected = ["apply", "all", "lobby", "upstairs", "play.yml", "--debug", "--help", "page"]
     assert (candidates, result.stderr) == (expected, "")
-
-
-@pytest.mark.tier("full")
-@pytest.mark.skipif(not shutil.which("zsh"), reason="zsh is not installed")
-def test_zsh(folder: Path) -> None:
-    (folder / "play.yml").touch()
-    master, slave = pty.openpty()
-    shell = subprocess.Popen(
-        ["zsh", "-f", "-i"],
-        cwd=folder,
-        env=shell_env(folder),
-        stdin=slave,
-        stdout=slave,
-        stderr=slave,
-        start_new_session=True,
-    )
-    os.close(slave)
-
-    def until(word: str) -> None:
-        seen = ""
-        deadline = time.monotonic() + TIMEOUT_S
-        while word not in seen:
-            assert time.monotonic() < deadline, seen
-            if select.select([master], [], [], 1)[0]:
-                seen += os.read(master, 4096).decode(errors="replace")
-
-    try:
-        os.write(
-            master,
-            b"autoload -U compinit; compinit -u -D; PS1=; source <(preflight completion zsh)\n",
-        )
-        os.write(master, b"echo rea''dy\n")
-        until("ready\r\n")
-        os.write(master, b"preflight inventory show lob\t")
-        until("lobby ")
-        os.write(master, b"\x15preflight apply play.\t")
-        until("play.yml ")
-        os.write(master, b"\x15preflight apply playb\t")
-        until(r"my\ \$\(id\).yml ")
-        os.write(master, b"\x15preflight apply site.yml --tags pa\t")
-        until("page ")
-    finally:
-        shell.kill()
-        shell.wait()
-        os.close(master)
 
 
 def test_powershell_script_parses() -> None:

@@ -53,8 +53,8 @@ def project(tmp_path_factory):
     return folder
 
 
-@pytest.mark.tier(
-    "full", "doctor-pc\\\\x9b\\\\u202ez", "init NAME-a\\\\x1b[2J\\\\r\\\\n\\\\x9b\\\\u202ez"
+@pytest.mark.full_for(
+    "doctor-pc\\\\x9b\\\\u202ez", "init NAME-a\\\\x1b[2J\\\\r\\\\n\\\\x9b\\\\u202ez"
 )
 @pytest.mark.parametrize(
     ("line", "shown"),
@@ -93,7 +93,7 @@ def test_names_are_shown_escaped(project, line, shown):
     assert shown in (re.sub(r"\\(\W)", r"\1", text) if "markdown" in line else text)
 
 
-@pytest.mark.tier("full", "init-create a starter project with a sample playbook")
+@pytest.mark.full_for("init-create a starter project with a sample playbook")
 @pytest.mark.parametrize(("path", "command"), leaves(), ids=lambda value: str(value[0]))
 def test_errors_of_every_command_escape_its_arguments(tmp_path, path, command):
     assert_no_controls(preflight(tmp_path, *path, "--" + NAME))

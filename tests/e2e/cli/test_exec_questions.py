@@ -58,15 +58,6 @@ def test_only_a_command_without_the_flag_is_journaled_and_listed(project):
     assert len(journaled_changes(project)) == len(listed_changes(project)) == 1
 
 
-@pytest.mark.tier("full")
-def test_a_failed_question_and_its_retry_are_no_changes(project):
-    ask = ["exec", "-t", "a", "--read-only", "--run-id", "q", "--", f"cat {project}/answer"]
-    assert preflight(project, *ask).code == 1
-    (project / "answer").write_text("forty-two")
-    assert preflight(project, "retry", "q").code == 0
-    assert (journaled_changes(project), listed_changes(project)) == ([], [])
-
-
 @contextmanager
 def running(project, *flags):
     script = f"touch {project}/began; until [ -e {project}/end ]; do sleep 0.05; done"
@@ -80,7 +71,7 @@ def running(project, *flags):
     assert command.result().code == 0
 
 
-@pytest.mark.tier("full", "command")
+@pytest.mark.full_for("command")
 @pytest.mark.parametrize("flags", [["--read-only"], []], ids=["question", "command"])
 def test_a_question_is_in_nobodys_way(project, flags):
     (project / "site.yml").write_text("tasks: [{shell: {script: 'true'}}]")
@@ -93,15 +84,6 @@ def test_a_question_is_in_nobodys_way(project, flags):
             "apply": bool(preflight(project, "apply", "site.yml", "-ta", "--if-busy=leave").code),
         }
     assert seen_by == dict.fromkeys(seen_by, not flags)
-
-
-@pytest.mark.tier("full")
-def test_a_question_can_still_give_way_and_take_input(project):
-    ask = ["exec", "-t", "a", "--read-only"]
-    with running(project):
-        assert "also using a" in preflight(project, *ask, "--if-busy=leave", "--", "true").err
-    outcome = preflight(project, *ask, "--stdin", "--", "tr a-z A-Z", stdin="piped")
-    assert (outcome.code, "PIPED" in outcome.out) == (0, True)
 
 
 def test_a_question_is_read_only_on_windows_too():

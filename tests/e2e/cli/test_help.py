@@ -357,16 +357,6 @@ def test_number_of_an_earlier_release_points_to_the_changelog() -> None:
     assert "CHANGELOG.md in preflight's source" in in_a_pipe("0.7.0")
 
 
-@pytest.mark.tier("full")
-def test_covers_every_module_warning_and_error_code() -> None:
-    for module in BUILTINS:
-        assert f"modules/{module}" in [entry.page for entry in entries_named(module)]
-    for warning in Warn:
-        assert f"`{warning}`" in [entry.titles[-1] for entry in entries_named(warning)]
-    for reason in Reason:
-        assert any(f"| `{reason}`" in entry.text for entry in entries_named(reason)), reason
-
-
 @pytest.mark.parametrize("topic", CITED_TOPICS)
 def test_cited_topic_opens_its_section(topic: str) -> None:
     assert entries_named(topic)[0].titles[-1] == CITED_TOPICS[topic]

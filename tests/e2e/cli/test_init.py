@@ -3,9 +3,6 @@
 import re
 import subprocess
 
-import pytest
-import yaml
-
 from tests.support.command import environment, preflight
 from tests.support.pages import ROOT, blocks
 from tests.support.tutorial import write_block
@@ -29,38 +26,6 @@ def test_first_apply_passes_and_a_bad_change_stops_at_one_machine(tmp_path):
     assert halted.code == 1
     assert "If a value of -e caused the halt" in halted.out
     assert [name for name in "abc" if (tmp_path / name / "welcome.txt").exists()] == ["b", "c"]
-
-
-@pytest.mark.tier("full")
-def test_health_check_needs_neither_the_sample_tasks_nor_their_variables(tmp_path):
-    preflight(tmp_path, "init")
-    site = tmp_path / "site.yml"
-    own = f"  - {{tags: [mine], file: {{dest: {tmp_path}/mine, content: hi}}}}\n"
-    site.write_text(site.read_text() + own)
-    assert preflight(tmp_path, "apply", "site.yml", "--tags", "mine", "--soak=0").code == 0
-    site.write_text(site.read_text().partition("\ntasks:")[0] + f"\ntasks:\n{own}")
-    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
-    for command in (["apply", "--soak=0"], ["health"]):
-        assert preflight(tmp_path, *command, "site.yml").code == 0
-
-
-@pytest.mark.tier("full")
-def test_new_projects_keep_the_default_levels_of_warnings(tmp_path):
-    preflight(tmp_path, "init", "small")
-    preflight(tmp_path, "init", "--example", "museum")
-    first, second = (yaml.safe_load(file.read_text()) for file in tmp_path.glob("*/preflight.yml"))
-    assert ("warnings" in first, "warnings" in second) == (False, False)
-
-
-@pytest.mark.tier("full")
-def test_a_file_named_hosts_gets_a_hint_that_works(tmp_path):
-    assert "hosts_file" not in preflight(tmp_path, "init", "empty").out
-    (tmp_path / "hosts").write_text("[kiosks]\nlobby ansible_host=127.0.0.1\n")
-    assert "'hosts_file: hosts'" in preflight(tmp_path, "init").out
-    assert "lobby" not in preflight(tmp_path, "inventory", "list").out
-    config = tmp_path / "preflight.yml"
-    config.write_text(config.read_text().replace("# hosts_file", "hosts_file"))
-    assert "lobby" in preflight(tmp_path, "inventory", "list").out
 
 
 def test_project_of_the_readme_is_valid_with_a_stored_password(tmp_path):
@@ -88,7 +53,6 @@ def test_a_checkout_on_windows_has_the_same_bytes(tmp_path):
     assert (tmp_path / "windows/site.yml").read_bytes() == (tmp_path / "site.yml").read_bytes()
 
 
-@pytest.mark.tier("ci")
 def test_line_ends_of_existing_work_are_left_alone(tmp_path):
     git(tmp_path, "init")
     for name in ("tracked/page", "untracked/page", "old/preflight.yml", "own/.gitattributes"):

@@ -35,7 +35,6 @@ def results_of(folder, command, code):
     return {result.name: result for result in results if isinstance(result, TaskFinished)}
 
 
-@pytest.mark.tier("quick")
 def test_facts_of_a_check(tmp_path):
     results = results_of(tmp_path, "check", 0)
     assert results["short"].message_facts == MessageFacts(outcome="would_run", command="true")

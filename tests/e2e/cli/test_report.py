@@ -3,14 +3,12 @@
 import os
 import re
 import shlex
-import shutil
 import signal
 
 import pytest
 
-from tests.support.command import HEADLESS, RunningCommand, preflight
-from tests.support.on_terminal import finish, on_terminal, start
-from tests.tui.terminal import tmux
+from tests.support.command import RunningCommand, preflight
+from tests.support.on_terminal import finish, start
 
 KIOSKS = ["cafe", "hall-1", "hall-2", "hall-3", "lobby-1", "lobby-2", "lobby-3", "shop"]
 OFFLINE = "{name: basement, address: 127.0.0.1, port: 1, username: me, password: rosebud}"
@@ -58,30 +56,6 @@ def suggested(outcome):
     return shlex.split(command)
 
 
-@pytest.mark.tier("full")
-def test_following_the_advice_from_a_check_to_nothing_to_do(site, snapshot):
-    check = on_terminal(site, "check", "site.yml")
-    assert check.out == snapshot(name="check")
-    assert len(check.out.splitlines()) <= 25
-    assert max(map(len, check.out.splitlines())) <= 80
-
-    (site / "shop.full").touch()
-    (site / "hall-2.full").touch()
-    apply = on_terminal(site, *suggested(check))
-    assert stable(apply.out) == snapshot(name="apply")
-    comment = preflight(site, "replay", "--output", "markdown").out
-    assert "**not run** on hall\\-2, shop: Playlist, Reload\n" in comment
-
-    for marker in site.glob("*.full"):
-        marker.unlink()
-    write_inventory(site, [*KIOSKS, "basement"])
-    retry = preflight(site, *suggested(apply)).out
-    assert "s: targets 3 ok; " in retry.splitlines()[-1]
-    assert re.findall(r"^[+~] (\w+)", retry, re.M) == re.findall(r"^[+~] (\w+)", check.out, re.M)
-    write_inventory(site, KIOSKS)
-    assert on_terminal(site, "apply", "site.yml").out == "Nothing to do: 8 machines up to date.\n"
-
-
 @pytest.mark.parametrize("command", ["check", "apply", "health"])
 def test_a_log_counts_the_machines_once_in_its_last_line(site, command):
     (site / "site.yml").write_text(SITE + "health: [{shell: {cmd: 'true'}}]\n")
@@ -99,12 +73,6 @@ def test_a_refused_retry_names_the_edited_task_and_blames_no_other(site):
     assert '! The retry cannot run on shop\n    a retry leaves out "Settings"' in report
 
 
-@pytest.mark.tier("full")
-def test_halted_rollout(site, snapshot):
-    (site / "hall-1.full").touch()
-    assert stable(on_terminal(site, "apply", "site.yml", "--waves", "1,1,rest").out) == snapshot
-
-
 def test_cancel_after_a_prompt(site, snapshot):
     (site / "cafe.slow").touch()
     command = start(site, "apply", "site.yml", "-t", "cafe", "--secret-var", "code")
@@ -115,34 +83,6 @@ def test_cancel_after_a_prompt(site, snapshot):
     outcome = finish(command)
     assert outcome.code == 130
     assert stable(outcome.out) == snapshot
-
-
-@pytest.mark.tier("full")
-@pytest.mark.skipif(not shutil.which("tmux"), reason="tmux is not installed")
-def test_keys_and_resizes_leave_no_debris(site):
-    (site / "cafe.slow").touch()
-    (site / "shop.full").touch()
-    with tmux(site, (80, 50)) as terminal:
-        terminal.run(f"seq 9; {shlex.quote(HEADLESS)} apply site.yml -t cafe,shop")
-        terminal.sees("Unpacking the player", "failed on shop", "No space left", "1 of 2")
-        terminal.resize(44, 50)
-        terminal.sees("  Unpackin", "…")
-        terminal.keys("Enter")
-        terminal.resize(100, 50)
-        terminal.sees("which takes a long time")
-        terminal.keys("C-z")
-        terminal.sees("Stopped")
-        terminal.lacks("Applying")
-        terminal.run("fg")
-        terminal.sees("Applying")
-        terminal.keys("C-c")
-        terminal.sees("preflight retry")
-        text = terminal.text_with_history
-        assert not re.search(r"Applying|Cancelling|(?<!\| )Unpack|\^C|\d\d:\d\d", text), text
-        assert text.count("| Unpacking") == 1
-        assert text.count("No space left") == 1
-        assert "\n8\n9\n" in text
-        terminal.assert_restored()
 
 
 def test_a_half_failed_loop_has_its_changes_in_text_and_markdown(site):
@@ -215,15 +155,6 @@ def test_an_apply_says_that_a_folder_went_with_its_contents(site):
     assert "/old  removed: a directory, with everything in it\n" in out
 
 
-@pytest.mark.tier("full")
-def test_exec_and_debug_show_their_output(site):
-    outcome = on_terminal(site, "exec", "-t", "cafe", "--", "echo", "hello")
-    assert outcome.out == "cafe | hello\n\n1 machine succeeded.\n"
-    assert "preflight retry" in preflight(site, "exec", "-t", "cafe", "--", "false").out
-    (site / "say.yml").write_text('tasks: [{debug: {msg: "a\\e[2Jb"}}]')
-    assert on_terminal(site, "check", "say.yml", "-t", "cafe").out.startswith("cafe | a\\x1b[2Jb\n")
-
-
 def test_a_pipe_has_the_log_then_the_report_then_the_last_line(site):
     log, report = preflight(site, "check", "site.yml").out.split("\n\n", 1)
     assert log.count("] Welcome text would change") == 8
@@ -250,7 +181,7 @@ def test_next_command_repeats_the_selection_and_no_secret(site):
     assert suggested(preflight(site, *apply)) == ["check", *chosen, "--save", "my review.json"]
 
 
-@pytest.mark.tier("full", "250-at least 200")
+@pytest.mark.full_for("250-at least 200")
 @pytest.mark.parametrize(("count", "line"), [(150, "150"), (250, "at least 200")])
 def test_count_of_deletions_is_true_when_the_diff_is_cut(tmp_path, count, line):
     for folder in ("new", "old"):

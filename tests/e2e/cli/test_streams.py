@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import shutil
-import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -15,9 +13,7 @@ import pytest
 from tests.support.ssh_fixtures import CONFIGURATIONS, Servers, folder, servers
 from tests.support.streams import (
     MIB,
-    wait_for_listing,
     write_large,
-    write_zeros,
 )
 
 __all__ = ["folder", "servers"]
@@ -41,7 +37,7 @@ def target_args(name: str, servers: Servers) -> list[str]:
     return [str(server.port), server.me, str(server.key_file)]
 
 
-@pytest.mark.tier("full", "ssh")
+@pytest.mark.full_for("ssh")
 @pytest.mark.parametrize("name", ["local", "ssh"])
 def test_large_file_uses_bounded_memory(servers: Servers, folder: Path, name: str) -> None:
     source, dest = folder / "here", folder / "there"
@@ -52,17 +48,6 @@ def test_large_file_uses_bounded_memory(servers: Servers, folder: Path, name: st
     report = json.loads(result.stdout)
     assert report["digest"] == digest
     assert (report["put_kib"] < 18 * 1024, report["got_kib"] < 18 * 1024) == (True, True), report
-
-
-@pytest.mark.tier("full")
-async def test_killed_controller_leaves_no_temporary_file(servers: Servers, folder: Path) -> None:
-    (folder / "to").mkdir()
-    (folder / "to").chmod(0o777)
-    write_zeros(folder / "here", 100 * MIB)
-    command = [*CHILD, "die", str(folder / "to" / "f"), str(folder / "here")]
-    child = await asyncio.create_subprocess_exec(*command, *target_args("ssh", servers), cwd=ROOT)
-    assert await child.wait() == -signal.SIGKILL
-    await wait_for_listing(folder / "to")
 
 
 @pytest.mark.skipif(not shutil.which("unshare"), reason="unshare is not installed")

@@ -14,7 +14,6 @@ from tests.support.sshd import accounts_skip_reason
 from tests.support.waiting import TIMEOUT_S
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("column", ["mac", "MAC Address"])
 async def test_wakes_configured_and_last_seen_addresses(tmp_path, column):
     (tmp_path / "hosts.csv").write_text(

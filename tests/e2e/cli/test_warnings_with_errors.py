@@ -3,8 +3,6 @@
 import json
 import re
 
-import pytest
-
 from tests.support.command import preflight
 
 _USES = "tasks:\n  - debug: {msg: '{{ volume }}'}\n  - debug: {msg: 'at {{ volume }}'}\n"
@@ -37,14 +35,6 @@ def test_validate_lists_warnings_beside_both_kinds_of_error(tmp_path):
         report = json.loads(preflight(tmp_path, "validate", "site.yml", "--output", "json").out)
         assert len(report["errors"]) == errors
         assert [warning["code"] for warning in report["warnings"]] == ["template_not_rendered"]
-
-
-@pytest.mark.tier("full")
-def test_new_project_reads_group_vars_and_sets_no_levels(tmp_path):
-    preflight(tmp_path, "init")
-    _group_vars(tmp_path)
-    assert preflight(tmp_path, "validate", "--strict", "site.yml").code == 0
-    assert "warnings:" not in (tmp_path / "preflight.yml").read_text()
 
 
 def test_new_project_empties_a_folder_only_on_purpose(tmp_path):

@@ -4,13 +4,10 @@ import json
 
 import pytest
 
-from tests.e2e.debian13.test_kiosk_folders import (
+from tests.e2e.debian13.full.test_kiosk_folders import (
     COPIES,
     add_film,
     add_picture,
-    apply,
-    health_of,
-    wait_for_colour,
 )
 from tests.support.debian13 import TIMEOUT_S, Debian13
 from tests.support.folders import write_tree
@@ -24,40 +21,6 @@ def init(folder, **machines):
     config = folder / "preflight.yml"
     hosts = [machine.host(name) for name, machine in machines.items()]
     config.write_text(f"inventory: {json.dumps({'hosts': hosts})}")
-
-
-def test_damaged_film_changes_no_screen_and_the_mended_one_both(tmp_path):
-    inputs = {"media_folder": "films", "health": [health_of("player")]}
-    with Debian13(tmp_path / "first") as first, Debian13(tmp_path / "second") as second:
-        machines = first, second
-        for machine in machines:
-            machine.stand_in_for_systemd()
-        init(tmp_path, first=first, second=second)
-        add_film(tmp_path, first, "a.mp4", "red")
-        apply(tmp_path, **inputs)
-        shown = f"pgrep -x mpv; sha256sum {COPIES}/media/*"
-        before = [machine.run(shown) for machine in machines]
-
-        add_film(tmp_path, first, "a.mp4", "blue")
-        film = tmp_path / "films/a.mp4"
-        whole = film.read_bytes()
-        film.write_bytes(whole[:500])
-        for _ in range(2):
-            assert "'a.mp4' (damaged" in apply(
-                tmp_path, **inputs, flags="--waves 1,rest --soak 0", code=1
-            )
-            assert [machine.run(shown) for machine in machines] == before
-
-        film.write_bytes(whole)
-        first.run(f"cp /tmp/film.mp4 {COPIES}/media/by-hand.mp4")
-        apply(tmp_path, **inputs, flags="--waves 1,rest --soak 0")
-        for machine in machines:
-            wait_for_colour(machine, "#00f")
-        first.run(f"test -f {COPIES}/media.saved/*Z/by-hand.mp4")
-
-        film.write_bytes(whole[:500])
-        apply(tmp_path, **inputs, flags="--waves 1,rest --soak 0", code=1)
-        apply(tmp_path, url="about:blank", flags="--waves rest --soak 0")  # the emergency notice
 
 
 @pytest.fixture
@@ -74,7 +37,6 @@ def copy(folder, code=0):
     return " ".join(run(folder, "preflight apply site.yml", code).split())
 
 
-@pytest.mark.tier("ci")
 def test_only_what_will_not_show_is_left_out(tmp_path, machine):
     add_picture(tmp_path, "known by its suffix.tga", "red")
     names = ["a.srt", "notes.txt", "Thumbs.db", "a.THM", "desktop.ini", "$(cut).mp4", "sale.pdf"]
@@ -99,10 +61,3 @@ def test_only_what_will_not_show_is_left_out(tmp_path, machine):
     for name in "$(cut).mp4", "sale.png":
         on_machine = machine.root / COPIES.lstrip("/") / "media" / name
         assert on_machine.read_bytes() == (films / name).read_bytes()
-
-
-def test_mpv_that_hangs_gives_no_verdict(tmp_path, machine):
-    (machine.root / "usr/bin/mpv").write_text("#!/bin/sh\nid -un >/tmp/asked; exec sleep 999")
-    write_tree(tmp_path / "films", {"a.mp4": b"x"})
-    copy(tmp_path)
-    assert machine.run(f"cat /tmp/asked; ls {COPIES}/media") == "nobody\na.mp4"

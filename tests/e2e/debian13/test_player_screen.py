@@ -50,7 +50,7 @@ def darkest_and_lightest(screen):
     return [round(value, -1) for value in middle.getextrema()]
 
 
-@pytest.mark.tier("ci", "1280x720")
+@pytest.mark.full_except("1280x720")
 @pytest.mark.parametrize("mode", ["1280x720", "1366x768", "1920x1080", "3840x2160"])
 def test_shrunken_posters_are_clean_in_every_round(player, mode):
     player.machine.run(f"wlr-randr --output HEADLESS-1 --custom-mode {mode}", "visitor")
@@ -67,7 +67,6 @@ def corners(image):
     return [[value > 127 for value in image.getpixel(place)] for place in places]
 
 
-@pytest.mark.tier("ci")
 def test_each_exif_orientation_shows_as_in_pillow(player):
     photo = Image.new("RGB", (2, 2))
     photo.putdata([(255, 0, 0), (0, 255, 0), (0, 0, 255), (255, 255, 255)])
@@ -83,7 +82,6 @@ def test_each_exif_orientation_shows_as_in_pillow(player):
     expect_in_turn(player, corners, expected)
 
 
-@pytest.mark.tier("ci")
 def test_sound_slideshow_logs_nothing_from_round_to_round(player):
     save_pdf(player.folder / "a.pdf", "red", "blue")
     Image.new("RGB", (16, 9)).save(player.folder / "b.jpg")

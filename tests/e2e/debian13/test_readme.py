@@ -1,12 +1,11 @@
 """Follow the README on the real labwc. ``vm/test_kiosk.py`` does so with a booted machine."""
 
 import shutil
-from contextlib import ExitStack
 
 import pytest
 
 from tests.e2e.debian13 import test_kiosk_hours as hours
-from tests.e2e.debian13.test_kiosk_folders import apps_on, wait_for_colour
+from tests.e2e.debian13.full.test_kiosk_folders import apps_on, wait_for_colour
 from tests.support import readme
 from tests.support.debian13 import TIMEOUT_S, Debian13
 from tests.support.waiting import wait_until
@@ -14,7 +13,6 @@ from tests.support.waiting import wait_until
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
 
 
-@pytest.mark.tier("ci")
 def test_one_kiosk_shows_a_site_then_films_and_rests_at_night(tmp_path):
     with Debian13(tmp_path / "lobby") as machine:
         machine.stand_in_for_systemd()
@@ -52,12 +50,3 @@ def pass_a_night(machine):
     machine.wait_for(hours.IS_LIT, "kiosk")
     for colour in ("#f00", "#00f"):
         wait_for_colour(machine, colour)
-
-
-def test_bad_page_stops_at_the_first_of_three_new_kiosks(tmp_path):
-    with ExitStack() as stack:
-        machines = [stack.enter_context(Debian13(tmp_path / name)) for name in "abc"]
-        for machine in machines:
-            machine.stand_in_for_systemd()
-        readme.write_project(tmp_path, machines)
-        readme.follow_commands(tmp_path, machines)

@@ -17,7 +17,6 @@ from tests.support.tools import needs_program
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the lab needs root")
 
-TIMEOUT_S = 580
 CONTRACT = "tests/contract/preflight/modules"
 MODULES = "backup build compression delta directory file file_line symlink sync"
 OVER_SSH = "files folders transfers"
@@ -29,19 +28,19 @@ SUITES = {
     ],
     **{name: [f"{CONTRACT}/test_{name}.py"] for name in MODULES.split()},
     **{f"ssh_{name}": [f"tests/e2e/ssh/test_{name}.py"] for name in OVER_SSH.split()},
-    "scripts": ["tests/unit/preflight/targets/posix/test_files.py"],
+    "scripts": ["tests/unit/preflight/targets/posix/ci/test_files.py"],
     "sudo": ["tests/e2e/ssh/test_become.py::test_files_are_written_and_read_as_the_user"],
-    "log": ["tests/e2e/modules/test_linux_actions.py::test_log_outlasts_its_launcher"],
+    "log": ["tests/e2e/modules/full/test_linux_actions.py::test_log_outlasts_its_launcher"],
 }
 # The stat of uutils 0.0.30 garbles names that are not UTF-8. It also gives whole seconds, so the
 # digest of a new file cannot be remembered. These tests run with GNU's stat, and uutils otherwise.
 NEED_GNU_STAT = [
     f"{CONTRACT}/test_sync.py::test_copies_and_repairs",
     f"{CONTRACT}/test_sync.py::test_digests_are_reused_until_the_file_changes",
-    f"{CONTRACT}/test_delta.py::test_small_and_unchanged_files_cost_no_further_script",
+    f"{CONTRACT}/full/test_delta.py::test_small_and_unchanged_files_cost_no_further_script",
     f"{CONTRACT}/test_delta.py::test_an_unreadable_old_file_does_not_affect_the_others",
     "tests/e2e/ssh/test_transfers.py::test_small_update_and_listing_are_compressed",
-    "tests/e2e/ssh/test_transfers.py::test_small_updates_send_little",
+    "tests/e2e/ssh/full/test_transfers.py::test_small_updates_send_little",
 ]
 SUITES["gnu_stat"] = NEED_GNU_STAT
 ENTER = """\
@@ -67,7 +66,6 @@ cp -sf /usr/lib/cargo/bin/coreutils/* /usr/bin/
 IN_LAB = ["unshare", "--mount", "--pid", "--net", "--kill-child", "bash", "-ec", ENTER, "lab"]
 
 
-@pytest.mark.tier("ci")
 def test_suites_name_tests_that_exist(pytestconfig):
     """Needs no lab, so a renamed test is noticed before the full run."""
     for test in (test for tests in SUITES.values() for test in tests):
@@ -93,7 +91,6 @@ def lab_environment(suite, tmp_path, pytestconfig):
     }
 
 
-@pytest.mark.tier("ci")
 @needs_program("strace")
 @pytest.mark.parametrize(
     ("enter", "call"), [(IN_LAB, "fdatasync"), ([], "fsync")], ids=["uutils", "gnu"]
@@ -105,15 +102,3 @@ def test_write_flushes_only_its_file_and_folder(enter, call, tmp_path, pytestcon
     trace = ["strace", "-f", "-e", "trace=sync,syncfs,fsync,fdatasync", *enter, "sh", "-c", script]
     done = subprocess.run(trace, env=env, input="a", capture_output=True, text=True, check=True)
     assert re.findall(r"(\w*sync\w*)\(", done.stderr) == [call, call, call, "syncfs"]
-
-
-@pytest.mark.parametrize("suite", SUITES)
-def test_suite_passes_with_uutils_and_sudo_rs(suite, tmp_path, pytestconfig):
-    env = lab_environment(suite, tmp_path, pytestconfig)
-    run_tests = [sys.executable, "-m", "pytest", "-n0", "-q", "--tb=short"]
-    if "::" not in SUITES[suite][0]:  # a test that is named runs whatever its tier
-        run_tests += ["-m", "not full"]
-    if suite != "gnu_stat":
-        run_tests += [f"--deselect={test}" for test in NEED_GNU_STAT]
-    done = subprocess.run([*IN_LAB, *run_tests, *SUITES[suite]], env=env, timeout=TIMEOUT_S)
-    assert done.returncode == 0

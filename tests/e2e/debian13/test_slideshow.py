@@ -12,19 +12,15 @@ from PIL import Image
 
 from preflight.kiosk import media
 from preflight.kiosk.slide_names import read_brackets
-from tests.e2e.debian13.test_kiosk_folders import (
+from tests.e2e.debian13.full.test_kiosk_folders import (
     COPIES,
     add_picture,
     apply,
-    health_of,
-    wait_for_colour,
-    write_playbook,
 )
 from tests.e2e.debian13.test_kiosk_media import init
 from tests.support.debian13 import TIMEOUT_S, Debian13
 from tests.support.folders import write_tree
 from tests.support.player import Player
-from tests.support.readme import run
 
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
 
@@ -126,7 +122,6 @@ def controllers_verdict(path, now):
     return [all(holds(parts, now) for parts in rules), seconds, "otherwise" in innermost]
 
 
-@pytest.mark.tier("ci")
 def test_controller_and_player_agree_on_generated_names(machine):
     rng, folder = random.Random(1), Player(machine).folder
     paths = [
@@ -149,7 +144,6 @@ def test_controller_and_player_agree_on_generated_names(machine):
     assert {verdict[0] if verdict else None for verdict in verdicts} == {True, False, None}
 
 
-@pytest.mark.tier("ci")
 def test_controller_and_player_leave_out_the_same_folders(machine):
     player, kept = Player(machine), ["Licence", "notes.txt", "Readme"]
     left_out = ["$RECYCLE.BIN", "System Volume Information", ".a", "@eaDir", "#recycle", "a.thm"]
@@ -167,7 +161,6 @@ def is_alive(player):
     return True
 
 
-@pytest.mark.tier("ci")
 def test_loop_follows_the_clock(machine):
     def shown():
         return [start["name"] for start in player.starts()]
@@ -197,7 +190,6 @@ def test_loop_follows_the_clock(machine):
     assert not any("Typo" in name for name in shown())
 
 
-@pytest.mark.tier("ci")
 def test_due_files_that_cannot_play_stop_the_heartbeat(machine):
     player = Player(machine)
     (player.folder / "cut.pdf").write_text("%PDF-1.4")
@@ -214,7 +206,6 @@ def test_due_files_that_cannot_play_stop_the_heartbeat(machine):
     assert not (player.runtime / "preflight-playing").exists()
 
 
-@pytest.mark.tier("ci")
 def test_otherwise_shows_for_as_long_as_no_due_file_can_play(machine):
     player = Player(machine)
     write_tree(player.folder, {"cut.pdf": b"%PDF-1.4", "cut.mp4": b"x", "cut.png": b"\x89PNG\r\n"})
@@ -230,17 +221,6 @@ def test_otherwise_shows_for_as_long_as_no_due_file_can_play(machine):
     assert [start["name"] for start in player.starts(seen + 3)[-2:]] == ["cut.png"] * 2
 
 
-def test_dates_work_without_poppler_and_with_shuffle(machine):
-    player = Player(machine)
-    machine.run("rm /usr/bin/pdfinfo")
-    for name in ("a.pdf", "b.png", "c.png", "d [until 2020-01-01].png"):
-        Image.new("RGB", (16, 9)).save(player.folder / name)
-    player.start("--shuffle", "--image-display-duration=1", settings="slideshow=true")
-    assert {start["name"] for start in player.starts(5)} == {"b.png", "c.png"}
-    assert "'a.pdf' (it needs the package poppler-utils: install that" in player.read("details")
-
-
-@pytest.mark.tier("ci")
 def test_bad_pdf_is_rejected_although_it_is_due_later(tmp_path, machine):
     machine.stand_in_for_systemd()
     init(tmp_path, sign=machine)
@@ -256,38 +236,3 @@ def test_bad_pdf_is_rejected_although_it_is_due_later(tmp_path, machine):
     assert output.count("the kiosk will take over the screen, and") == 1
     assert "; 'long.pdf' (over 100 pages" in output
     assert machine.run(f"ls {COPIES}/media") == "good.pdf"
-
-
-def test_pdf_that_lacked_poppler_is_tried_again_with_it(tmp_path, machine):
-    machine.stand_in_for_systemd()
-    init(tmp_path, sign=machine)
-    add_picture(tmp_path, "a.png", "red")
-    add_picture(tmp_path, "b.pdf", "red")
-    inputs = {"media_folder": "films", "slideshow": True, "flags": "--skip-tags packages"}
-    machine.run("mv /usr/bin/pdfinfo /root")
-    for _ in range(2):
-        assert "'b.pdf' (a PDF needs the package poppler" in apply(tmp_path, **inputs, code=1)
-    machine.run("mv /root/pdfinfo /usr/bin")
-    apply(tmp_path, **inputs)
-    assert machine.run(f"ls -A {COPIES}/media").split() == ["a.png", "b.pdf"]
-
-
-def test_poster_appears_and_expires_on_the_screen(tmp_path, machine):
-    machine.stand_in_for_systemd()
-    init(tmp_path, sign=machine)
-    add_picture(tmp_path, POSTER, "red")
-    add_picture(tmp_path, "Welcome [otherwise until 2027-03-15].png", "blue")
-    add_picture(tmp_path, "Tür [1].png", "white")
-    move_clock(machine, "2027-02-28 12:00")
-    write_playbook(tmp_path, media_folder="films", slideshow=True, health=[health_of("player")])
-    assert "slide_rule_unread" in run(tmp_path, "preflight apply site.yml")
-    wait_for_colour(machine, "#00f")
-    process = machine.run("pgrep -x mpv")
-    for day, colour in {"01": "#f00", "15": "#00f", "16": "#000"}.items():
-        move_clock(machine, f"2027-03-{day} 00:00")
-        wait_for_colour(machine, colour)
-    machine.wait_for("preflight-app health | grep 'otherwise.*Tür'")
-    assert machine.run("pgrep -x mpv") == process
-    move_clock(machine, "2027-03-14 12:00")
-    machine.run("systemctl restart preflight-kiosk")
-    wait_for_colour(machine, "#f00")

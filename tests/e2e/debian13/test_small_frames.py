@@ -52,7 +52,7 @@ def show(machine, image):
     wait_until(is_shown)
 
 
-@pytest.mark.tier("ci", "photo", "word", "edge", "min_content")
+@pytest.mark.full_except("photo", "word", "edge", "min_content")
 @pytest.mark.parametrize(
     ("name", "params", "passes", "width"),
     [

@@ -76,8 +76,7 @@ def contents(root):
     return {str(f.relative_to(root)): f.read_bytes() for f in root.rglob("*") if f.is_file()}
 
 
-@pytest.mark.tier("quick", "local")
-@pytest.mark.tier("full", "winrm")
+@pytest.mark.full_for("winrm")
 async def test_following_is_bounded_and_survives_rotation(project, folder):
     log = folder / "it's $(id) [1].log"
     log.write_bytes(b"old\n" * MIB + b"last\r\nGr\xc3")
@@ -101,7 +100,7 @@ async def test_following_is_bounded_and_survives_rotation(project, folder):
         assert (await list_apps(target)).apps == []
 
 
-@pytest.mark.tier("full", "winrm")
+@pytest.mark.full_for("winrm")
 def test_copies_files_folders_and_patterns(project, folder):
     wanted = {
         "it's $(id) [1].txt": b"text",
@@ -135,7 +134,7 @@ def test_copies_files_folders_and_patterns(project, folder):
     assert (project / "fetched/.gitignore").read_text() == "*\n"
 
 
-@pytest.mark.tier("full", "winrm")
+@pytest.mark.full_for("winrm")
 def test_a_copy_is_private_unless_its_original_is_public_and_its_folder_is_closed(project, folder):
     create(folder, {"film.mp4": b"film", "wifi.key": b"key"})
     (folder / "film.mp4").chmod(0o644)
@@ -151,7 +150,7 @@ def test_a_copy_is_private_unless_its_original_is_public_and_its_folder_is_close
     assert modes == {"fetched": [0o644 if has_modes else 0o600, 0o600], "open": [0o600, 0o600]}
 
 
-@pytest.mark.tier("full", "winrm")
+@pytest.mark.full_for("winrm")
 async def test_log_that_grows_faster_than_the_line_ends(project, folder, monkeypatch):
     log, line = folder / "app.log", b"0123456\n"
     log.write_bytes(line * (2 * MIB // len(line)))
@@ -269,7 +268,6 @@ def test_sparse_file_does_not_fill_the_disk(folder, tmp_path):
     assert contents(copy_of(tmp_path, folder)) == {"app.log": b"log"}
 
 
-@pytest.mark.tier("quick")
 def test_two_files_do_not_share_one_name(tmp_path):
     write_inventory(tmp_path, {"name": "there", "transport": "local"})
     create(tmp_path, {"home/app.log": b"at home", "app.log": b"here"})

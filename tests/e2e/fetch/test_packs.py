@@ -57,7 +57,7 @@ def after_listing(monkeypatch, change):
     monkeypatch.setattr(download, "list_files", list_and_change)
 
 
-@pytest.mark.tier("full", "winrm")
+@pytest.mark.full_for("winrm")
 async def test_small_files_arrive_together_and_unchanged(project, folder, alone):
     logs, rng = folder / "logs", random.Random(1)
     plain = {f"{n % 3}/{n}.log": rng.randbytes(rng.choice([0, 1, 3000])) for n in range(30)}
@@ -74,7 +74,7 @@ async def test_small_files_arrive_together_and_unchanged(project, folder, alone)
     assert set(alone()) - odd.keys() == {"large"}
 
 
-@pytest.mark.tier("full", "winrm")
+@pytest.mark.full_for("winrm")
 async def test_file_that_changes_after_the_listing_goes_alone(project, folder, alone, monkeypatch):
     logs = folder / "logs"
     create(logs, FILES | dict.fromkeys(["gone", "grown", "shrunk"], b"the longest"))

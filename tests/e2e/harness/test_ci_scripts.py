@@ -39,13 +39,33 @@ def run(tmp_path):
 
 def test_parts_cover_each_test_file_once(run, tmp_path):
     files = [file.relative_to(ROOT).as_posix() for file in ROOT.glob("tests/**/test_*.py")]
-    files.append("tests/new/test_new.py")
-    test = b'import pytest\n@pytest.mark.tier("full")\ndef test(): pass'
-    write_tree(tmp_path, dict.fromkeys(files, test) | {"pytest.ini": b""})
+    files.append("tests/new/full/test_new.py")
+    write_tree(tmp_path, dict.fromkeys(files, b"def test(): pass") | {"pytest.ini": b""})
+    in_tiers = [file for file in files if not file.startswith("tests/static/")]
     done = run(".ci/full")
     assert done.returncode == 0, done.stdout + done.stderr
-    assert sorted(re.findall(r"(?m)^(tests/\S+): 1$", done.stdout)) == sorted(files)
+    assert sorted(re.findall(r"(?m)^(tests/\S+): 1$", done.stdout)) == sorted(in_tiers)
     assert re.findall(r"(?m)^ran (\w+)", done.stdout) == ["install", "static", "latest", "oldest"]
+
+
+@pytest.mark.parametrize(
+    ("failing", "output"),
+    [
+        ("nothing", "The static checks passed."),
+        ("static", "ran static"),
+        ("--strict-tiers", "ran run pytest -n 0 --collect-only"),
+        ("--slice", "ran run pytest --tier ci --slice 1a2b3c4"),
+    ],
+)
+def test_run_fails_with_any_of_its_steps_and_shows_its_output(run, tmp_path, failing, output):
+    step = f'echo "ran $1"; case "$1" in *{failing}*) exit 1 ;; esac'
+    write_program(tmp_path / ".ci/static", f"set -- static; {step}")
+    write_program(tmp_path / "uv", f'set -- "$*"; {step}')
+    write_program(tmp_path / "git", "echo 1a2b3c4")
+    done = run(".ci/run")
+    assert done.returncode == (0 if failing == "nothing" else 1)
+    assert output in done.stdout
+    assert "uv run pytest --slice 1a2b3c4" in done.stdout
 
 
 def test_failed_part_fails_the_run_but_does_not_stop_it(run, tmp_path):

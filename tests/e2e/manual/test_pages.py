@@ -16,7 +16,6 @@ from tests.support.pages import (
     PAGES,
     DocumentedCommand,
     Sandbox,
-    blocks,
     commands,
     files,
     pattern_of,
@@ -225,7 +224,7 @@ def _is_excluded(page: str, command: str) -> bool:
         return command not in INTERACTIVE
     if page == "docs/guides/common-tasks.md":  # see test_common_tasks.py
         return True
-    if page == "docs/guides/run-ansible.md":  # see tests/jobs/test_ansible_guide.py
+    if page == "docs/guides/run-ansible.md":  # see tests/jobs/full/test_ansible_guide.py
         return True
     if page in KIOSK_PAGES and "site.yml" in command:
         return True
@@ -245,9 +244,7 @@ def test_tables_have_no_stale_entries() -> None:
     assert {*INTERACTIVE, *EXPECTED_OUTPUT} <= set(examples)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier(
-    "ci",
+@pytest.mark.full_except(
     "README.md",
     "docs/README.md",
     "docs/guides/health.md",
@@ -292,34 +289,3 @@ def test_commands_behave_as_documented(sandbox: Sandbox, page: str) -> None:
             assert re.search(EXPECTED_OUTPUT.get(example.command, ""), result.out), (
                 f"{command}\n{result.out}"
             )
-
-
-@pytest.mark.tier("full")
-def test_example_museum_is_set_up_from_an_installation_and_shared(sandbox: Sandbox) -> None:
-    sandbox.reset()
-    copy, secrets, validate = blocks("docs/example/README.md", "sh")
-    typed_secrets = re.sub(
-        r"(preflight secret encrypt \S+)", r"echo http://127.0.0.1:9 | \1 --from-stdin", secrets
-    )
-    prepare = "rm -f ~/.config/preflight/key.txt; mkdir ~/Videos; echo film >~/Videos/day.mp4\n"
-    clone = """
-        git init -q && git add . && git -c user.name=Me -c user.email=me@localhost commit -qm Start
-        git clone -q . ~/colleague
-        cd ~/colleague
-        test ! -e films/day.mp4
-    """
-    result = sandbox.run(f"set -e\n{prepare}{copy}{typed_secrets}{validate}{clone}{validate}")
-    assert result.code == 0, result.out + result.err
-    assert result.out.count("site.yml: ok; targets 8") == 2
-
-
-@pytest.mark.tier("full")
-def test_example_inventories_load(sandbox: Sandbox) -> None:
-    """Their hosts do not exist, so they are only listed."""
-    examples = [text for page in PAGES for text in blocks(page, "yaml") if "\n  hosts:\n" in text]
-    assert len(examples) >= 4
-    for text in examples:
-        (sandbox.workdir / "preflight.yml").write_text(text, encoding="utf-8")
-        names = re.findall(r"- \{?name: ([\w-]+)", text)
-        listed = sandbox.run("preflight inventory list")
-        assert [line.split()[0] for line in listed.out.splitlines()[1:]] == names, listed.err

@@ -10,8 +10,6 @@ from tests.support.command import preflight
 from tests.support.content import write_archive
 from tests.support.folders import write_tree
 
-pytestmark = pytest.mark.tier("ci")
-
 OLD = b"placeholder"
 
 

@@ -60,8 +60,7 @@ def playbook(sandbox: BecomeSandbox, become: str, *, secret: str = PASSWORD) -> 
     )
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "password required")
+@pytest.mark.full_except("password required")
 @pytest.mark.parametrize(
     ("account", "become"),
     [
@@ -96,7 +95,7 @@ def test_builtins_run_as_root_without_leaking_the_password(
         assert json.dumps(PASSWORD) not in text
 
 
-@pytest.mark.tier("full", "wrong-become: {password: '{{ vars.secret }}'}-sudo-auth-failed")
+@pytest.mark.full_for("wrong-become: {password: '{{ vars.secret }}'}-sudo-auth-failed")
 @pytest.mark.parametrize(
     ("secret", "become", "reason"),
     [
@@ -167,7 +166,7 @@ def test_tasks_needing_root_are_refused_up_front_without_become(tmp_path: Path) 
     assert not (sandbox.folder / "touched").exists()
 
 
-@pytest.mark.tier("full", "asks-ignores", "free-ignores")
+@pytest.mark.full_for("asks-ignores", "free-ignores")
 @pytest.mark.parametrize("trap", ["", "trap '' TERM INT HUP; "], ids=["obeys", "ignores"])
 @pytest.mark.parametrize("account", ["free", "asks"])
 def test_cancel_kills_root_processes(tmp_path: Path, account: str, trap: str) -> None:

@@ -36,15 +36,6 @@ def lists(site):
     return {site.read(f"{number}/{name}/list") for number, name in enumerate(NAMES)}
 
 
-@pytest.mark.tier("full")
-def test_check_waits_for_the_removal_and_its_review_applies(tmp_path):
-    site = replacing_folders(tmp_path)
-    report = site.run("check", "site.yml", "--save", "review.json")
-    assert report.count("waits for earlier changes") == len(NAMES)
-    site.run("apply", "--reviewed", "review.json")
-    assert lists(site) == {"new"}
-
-
 def test_rollout_replaces_the_folder(tmp_path):
     site = replacing_folders(tmp_path)
     report = site.apply("--waves", "1", "--soak", "0")
@@ -52,7 +43,6 @@ def test_rollout_replaces_the_folder(tmp_path):
     assert lists(site) == {"new"}
 
 
-@pytest.mark.tier("quick", "73737373-1234-True")
 @pytest.mark.parametrize(
     ("old", "new", "reads"), [("door 73737373\n", "door 1\n", False), ("73737373", "1234", True)]
 )

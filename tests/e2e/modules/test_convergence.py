@@ -68,7 +68,7 @@ def test_retry_command_does_not_trust_a_half_written_creates_file(run, tmp_path,
     assert (tmp_path / "calls").read_text().split() == ["good"] * loop + ["bad", "bad"]
 
 
-@pytest.mark.tier("full", "1")
+@pytest.mark.full_for("1")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_edits_from_loops_background_tasks_and_targets_are_all_kept(run, tmp_path, processes):
     (tmp_path / "conf").touch()

@@ -94,12 +94,3 @@ def test_large_value_is_shown_as_a_digest(site):
     site.write("a.json", json.dumps({"a": "x" * 100_000}))
     site.playbook({"file_key": {"path": "a.json", "remove": ["a"]}})
     assert "100002 bytes" in site.run("check", "site.yml", "--output", "json")
-
-
-@pytest.mark.tier("full")
-def test_file_of_ten_megabytes(site):
-    rest = "x" * 10**7
-    site.write("a.json", json.dumps({"a": 1, "b": rest}))
-    site.playbook({"file_key": {"path": "a.json", "values": {"a": 2}}})
-    site.apply()
-    assert json.loads(site.read("a.json")) == {"a": 2, "b": rest}

@@ -14,8 +14,6 @@ import pytest
 
 from tests.support.command import preflight
 
-pytestmark = pytest.mark.tier("ci")
-
 SECRET = "--secret-var=pw=hunter2-xyzzy"
 
 
@@ -48,7 +46,6 @@ def track(folder, *names):
     subprocess.run(["git", "add", *names], cwd=folder, check=True)
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("module", ["file", "file_line"])
 def test_secret_is_not_written_to_a_public_file(tmp_path, out, module):
     params = {

@@ -72,7 +72,7 @@ def test_paused_app_stays_paused(kiosk, request):
     kiosk.has_run("1")
 
 
-@pytest.mark.tier("full", "restart", "remove")
+@pytest.mark.full_for("restart", "remove")
 @pytest.mark.parametrize("verb", ["start-afresh", "restart", "remove"])
 def test_app_that_is_saving_is_held_only_for_its_stop_timeout(exhibit, verb):
     save = f"touch {REACHED}; until [ -e /srv/saved ]; do sleep 0.1; done"

@@ -1,7 +1,6 @@
 """The inputs of linux-kiosk, and the warning of the other actions that leads to it."""
 
 import json
-from zipfile import ZipFile
 
 import pytest
 
@@ -13,10 +12,9 @@ pytestmark = needs_namespaces
 PAGE = {"url": "http://127.0.0.1/"}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", inputs={"username": "a b"})
-@pytest.mark.tier("ci", message="needs url")
-@pytest.mark.tier("ci", inputs={"media_folder": "."})
+@pytest.mark.full_except(inputs={"username": "a b"})
+@pytest.mark.full_except(message="needs url")
+@pytest.mark.full_except(inputs={"media_folder": "."})
 @pytest.mark.parametrize(
     ("inputs", "message"),
     [
@@ -94,7 +92,7 @@ def test_missing_content_is_found_without_a_machine(tmp_path, inputs, missing):
     assert missing in outcome.err
 
 
-@pytest.mark.tier("full", "media_folder-clock-False")
+@pytest.mark.full_for("media_folder-clock-False")
 @pytest.mark.parametrize(
     ("kind", "name", "is_refused"),
     [
@@ -109,24 +107,6 @@ def test_own_app_cannot_share_the_name_of_the_kiosks(tmp_path, kind, name, is_re
     outcome = preflight(tmp_path, "validate", "play.yml")
     assert outcome.code == (2 if is_refused else 0)
     assert ("rename your app" in outcome.err) == is_refused
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("kind", ["site_folder", "media_folder"])
-def test_bundle_has_the_folder(tmp_path, kind):
-    write_project(tmp_path, {kind: "site/dist"})
-    outcome = preflight(tmp_path, "stage", "play.yml")
-    assert (outcome.code, "warning" in outcome.err) == (0, False), outcome.err
-    with ZipFile(tmp_path / outcome.out.strip()) as bundle:
-        assert any(name.endswith("dist/a.png") for name in bundle.namelist())
-
-
-@pytest.mark.tier("full")
-def test_bundle_is_refused_if_the_url_names_a_folder_of_the_project(tmp_path):
-    write_project(tmp_path, {"url": "site/dist"})
-    outcome = preflight(tmp_path, "stage", "play.yml")
-    assert (outcome.code, "[kiosk_url_is_file]" in outcome.err) == (2, True)
-    assert not [*tmp_path.rglob("*.zip")]
 
 
 @pytest.mark.parametrize("starter", [None, "profile", "display manager"])
@@ -166,30 +146,3 @@ def test_only_a_secret_that_stays_in_the_address_is_refused(tmp_path, url, args,
 def test_file_as_media_folder_gets_no_advice_about_a_module(tmp_path):
     write_project(tmp_path, {"media_folder": "site/dist/a.png"})
     assert "; put it into a folder" in preflight(tmp_path, "validate", "play.yml").err
-
-
-@pytest.mark.tier("full")
-def test_private_media_are_deployed_and_advice_names_no_param_of_sync(tmp_path, monkeypatch):
-    (tmp_path / "run/systemd/system").mkdir(parents=True)
-    monkeypatch.setitem(MOUNTS, "run", "/run")
-    kiosk = Kiosk(tmp_path)
-    kiosk.program("labwc", "echo labwc 0.8.3")  # a check only looks for these two
-    kiosk.program("mpv", "true")
-    kiosk.create({"films/a.png": "a", "films/private.png": "b"})
-    kiosk.write("linux-kiosk", {"media_folder": "films"})
-    (tmp_path / "films/a.png").chmod(0o644)
-    (tmp_path / "films/private.png").chmod(0o600)
-    output = kiosk.preflight("check", 0, "--skip-tags", "packages")
-    assert "private_source" not in output
-    assert "(new content hidden)" in output
-    assert "show_diff" not in output
-    (tmp_path / "films/more").symlink_to(tmp_path)
-    output = kiosk.preflight("check", 0, "--skip-tags", "packages")  # the copy waits for a change
-    assert "replace it with a copy; or remove it" in output
-
-
-@pytest.mark.tier("full")
-def test_stage_advises_no_exclude(tmp_path):
-    write_project(tmp_path, {"media_folder": "site/dist"})
-    (tmp_path / "site/dist/more").symlink_to(tmp_path / "site")
-    assert "replace it with a copy; or remove it" in preflight(tmp_path, "stage", "play.yml").err

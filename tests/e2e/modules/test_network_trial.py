@@ -1,6 +1,6 @@
 """``linux-network`` undoes settings that lock you out, with stand-ins for the system's programs.
 
-``tests/e2e/vm/test_recipes.py`` has the real NetworkManager and systemd.
+``tests/e2e/vm/full/test_recipes.py`` has the real NetworkManager and systemd.
 """
 
 import os

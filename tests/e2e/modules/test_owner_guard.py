@@ -14,10 +14,7 @@ from tests.support.ssh_fixtures import servers
 
 __all__ = ["servers"]
 
-pytestmark = [
-    pytest.mark.tier("ci"),
-    pytest.mark.skipif(os.getuid() != 0, reason="only root can act for other accounts"),
-]
+pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="only root can act for other accounts")
 
 LOCAL = {"inventory": {"hosts": [{"name": "a", "transport": "local"}]}}
 NOBODY_ID, OWNER_ID = 65534, 4321

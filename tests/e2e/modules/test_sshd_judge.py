@@ -77,7 +77,7 @@ def apply(site, *flags, code=0):
 # A configuration that sshd rejects
 
 
-@pytest.mark.tier("full", "file_line", "download", "archive", "symlink", "plugin_loop")
+@pytest.mark.full_for("file_line", "download", "archive", "symlink", "plugin_loop")
 @pytest.mark.parametrize(
     "way",
     ["file", "file_line", "download", "sync", "archive", "symlink", "plugin", "plugin_loop"],
@@ -138,7 +138,7 @@ def test_loop_that_fails_half_way_is_restored(sshd, site):
     assert sshd.files() == before
 
 
-@pytest.mark.tier("full", signals=2)
+@pytest.mark.full_for(signals=2)
 @pytest.mark.parametrize("signals", [1, 2])
 def test_loop_that_is_cancelled_half_way_is_restored(sshd, site, signals):
     before, reached = sshd.files(), site.folder / "reached"
@@ -189,7 +189,7 @@ def test_restore_keeps_the_work_of_a_background_task(sshd, site):
 # A line that sshd ignores
 
 
-@pytest.mark.tier("full", edited="sshd_config")
+@pytest.mark.full_for(edited="sshd_config")
 @pytest.mark.parametrize("edited", ["sshd_config", "sshd_config.d/99-keys.conf"])
 def test_value_from_an_earlier_include_fails_and_the_advice_works(sshd, site, edited):
     (rival := sshd.drop_ins / "50-cloud.conf").write_text("# cloud\npasswordauthentication yes\n")

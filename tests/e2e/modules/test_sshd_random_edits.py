@@ -10,7 +10,6 @@ import subprocess
 
 import pytest
 
-from tests.support.debian13 import Debian13, write_inventory
 from tests.support.site import Site
 from tests.support.sshd_config import PREFIX, needs_sshd, run_with_sshd
 from tests.support.waiting import TIMEOUT_S
@@ -102,17 +101,7 @@ def edit_at_random(machine, site, seed, rounds):
     assert endings == {"rejected", "ignored", "used"}
 
 
-@pytest.mark.tier("full", "long")
+@pytest.mark.full_for("long")
 @pytest.mark.parametrize(("seed", "rounds"), [(1, 8), (2, 60)], ids=["short", "long"])
 def test_with_the_sshd_of_this_computer(tmp_path, seed, rounds):
     edit_at_random(Machine(PREFIX, tmp_path / "ssh"), Site(tmp_path / "project"), seed, rounds)
-
-
-@pytest.mark.tier("full")
-def test_with_the_sshd_of_debian_13(tmp_path):
-    site = Site(tmp_path / "project")
-    with Debian13(tmp_path / "lab") as lab:
-        write_inventory(site.folder, lab=lab)
-        # The login has no root privileges, and so cannot read /etc/ssh's keys.
-        as_admin = ["setpriv", "--reuid=admin", "--regid=admin", "--init-groups"]
-        edit_at_random(Machine([*lab.enter, *as_admin], "/home/admin/ssh"), site, 3, 60)

@@ -43,25 +43,6 @@ def lines(outcome: Outcome) -> list[list[str]]:
     return [line.split(maxsplit=2) for line in outcome.out.splitlines()]
 
 
-@pytest.mark.tier("full")
-def test_apply_fetches_and_then_works_without_a_network(server: GitServer, tmp_path: Path) -> None:
-    ref = f"{server.host}/org/repo/a@v1"
-    for command in (["validate"], ["plan"], ["state", "diff"]):
-        refused = preflight(tmp_path, *command, "play.yml")
-        assert refused.code == 2
-        assert f"{ref} has not been fetched: run preflight action fetch {ref}" in refused.err
-    assert server.requests == []
-    result = preflight(tmp_path, "apply", "play.yml")
-    assert result.code == 0, result.err
-    assert f"fetching {ref}\nfetched {ref}: " in result.err
-    assert (tmp_path / "made").read_text() == "hello"
-    server.requests.clear()
-    for command in ("validate", "plan", "check", "apply"):
-        again = preflight(tmp_path, command, "play.yml")
-        assert (again.code, "fetch" in again.err) == (0, False)
-    assert server.requests == []
-
-
 @pytest.mark.parametrize("argument", ["play.yml", "outer"])
 def test_fetch_follows_nested_uses(server: GitServer, tmp_path: Path, argument: str) -> None:
     ref = f"{server.host}/org/repo/a@v1"

@@ -121,7 +121,6 @@ def test_review_binds_what_a_waiting_task_reads(site: Site) -> None:
     assert site.read("desk.conf") == LISTED
 
 
-@pytest.mark.tier("ci")
 def test_only_a_value_that_is_read_fixes_a_halted_change(site: Site) -> None:
     health = [sh("! grep -qs 666 {{ target.name }}.conf")]
     site.playbook(
@@ -203,7 +202,6 @@ def test_stage_refuses_a_computed_variable_next_to_a_fact(site: Site) -> None:
     assert "write each variable's name" in site.run("stage", "site.yml", "-t", "desk", code=2)
 
 
-@pytest.mark.tier("ci")
 def test_release_0_16_refuses_a_new_bundle(
     site: Site, tmp_path_factory: pytest.TempPathFactory
 ) -> None:

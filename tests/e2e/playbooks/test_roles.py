@@ -1,6 +1,5 @@
 """An action with the folders of an Ansible role."""
 
-import itertools
 import json
 import platform
 import shutil
@@ -30,52 +29,6 @@ def site(tmp_path):
 def apply_strictly(site, *flags):
     assert "warning" not in site.run("validate", "site.yml", "--strict", *flags)
     assert "warning" not in site.apply(*flags)
-
-
-@pytest.mark.tier("full")
-def test_every_combination_of_places_and_the_guides_role_agree_with_ansible(site):
-    paths = {
-        "outer_defaults": "roles/outer/defaults/main.yml",
-        "defaults": "roles/kiosk/defaults/main.yml",
-        "group": "group_vars/all.yml",
-        "host": "host_vars/here.yml",
-        "outer_vars": "roles/outer/vars/main.yml",
-        "vars": "roles/kiosk/vars/main.yml",
-    }
-    values = {place: {} for place in (*paths, "play", "extra")}
-    lines = []
-    for number, chosen in enumerate(itertools.product((False, True), repeat=len(values))):
-        places = list(itertools.compress(values, chosen))
-        for place in places:
-            values[place][f"v{number}"] = place
-        lines.append(f"{places} {{{{ v{number} | default('unset') }}}}")
-        # The playbook's maps and -e are merged key by key, with or without a role.
-        if len(places) == 2 and {"play", "extra"}.isdisjoint(places):
-            for place in places:
-                values[place][f"m{number}"] = {place: 1}
-            lines.append(f"{places} {{{{ m{number} | join(',') }}}}")
-    guides_role(site)  # it shares the run, since Ansible is slow to start
-    values["host"]["signage_folder"] = str(site.folder / "signage")
-    for place, path in paths.items():
-        site.write(path, json.dumps(values[place]))
-    site.write("roles/kiosk/templates/all.j2", "\n".join(lines) + "\n")
-    template = {"template": {"src": "all.j2", "dest": str(site.folder / "theirs")}}
-    site.write("roles/kiosk/tasks/main.yml", json.dumps([template]))
-    site.write("roles/outer/tasks/main.yml", "[include_role: {name: kiosk}]")
-    roles = ["outer", "signage"]
-    play = {"hosts": "all", "gather_facts": False, "vars": values["play"], "roles": roles}
-    site.write("play.yml", json.dumps([play]))
-    role(site, renders(site, "all.j2"))
-    role(site, {"uses": "kiosk"}, name="outer")
-    site.playbook({"uses": "outer"}, {"uses": "signage"}, vars=values["play"])
-    flags = [f"-e{name}={value}" for name, value in values["extra"].items()]
-
-    ansible(site, "play.yml", "-e", json.dumps(values["extra"]))
-    by_ansible = written(site.folder / "signage")
-    shutil.rmtree(site.folder / "signage")
-    site.apply(*flags)
-    assert site.read("out").splitlines() == site.read("theirs").splitlines()
-    assert written(site.folder / "signage") == by_ansible
 
 
 def guides_role(site):
@@ -117,7 +70,6 @@ def test_defaults_are_read_as_in_ansible(site, texts):
     assert site.read("out") == "1 true"
 
 
-@pytest.mark.tier("quick")
 def test_variables_refer_to_each_other_and_to_facts_inputs_and_results(site):
     defaults = """
 base: /srv
@@ -142,7 +94,6 @@ raw: !unsafe "{% if %}{{ x }}"
     assert site.read("out") == "/opt/x/page true hello you yes! {% if %}{{ x }}"
 
 
-@pytest.mark.tier("quick")
 def test_vars_beat_the_playbook_which_beats_the_defaults(site):
     task = writes(site, "{{ both }} {{ everywhere }} {{ preset }}")
     defaults = "{both: defaults, everywhere: defaults, preset: defaults}"
@@ -184,7 +135,6 @@ def test_each_role_has_its_own_variables(site):
     assert "only the tasks of kiosk and the roles of its playbook see it" in site.apply(code=2)
 
 
-@pytest.mark.tier("quick")
 def test_a_role_reads_the_variables_of_the_other_roles_of_its_playbook(site, tmp_path):
     role(site, name="common", defaults="{turn: 90, url: '{{ server }}/{{ page }}', page: a}")
     role(site, name="later", vars="server: cms")
@@ -239,7 +189,6 @@ def test_roles_of_an_imported_playbook_are_those_of_another_play(site):
     assert site.read("out") == "0"
 
 
-@pytest.mark.tier("quick")
 def test_secret_and_fact_of_another_role_are_available(site):
     site.run("secret", "identity", "generate", "--out", "key.txt")
     site.write("value", "rosebud-1941")
@@ -291,19 +240,6 @@ def test_newline_in_double_quotes_of_yaml_is_a_newline(site):
     assert site.read("out") == "a\nb"
 
 
-@pytest.mark.tier("full")
-def test_variable_file_with_a_mistake_stops_a_new_project(tmp_path):
-    site = Site(tmp_path)
-    (tmp_path / "preflight.yml").unlink()
-    site.run("init")
-    broken = "volume: 5\ntitle: Hall 2: Dinosaurs"
-    role(site, writes(site, "{{ volume }}"), defaults="volume: 100", vars=broken)
-    site.playbook({"uses": "kiosk"})
-    assert "vars/main.yml:2" in site.run("validate", "site.yml", code=2)
-    assert "vars/main.yml:2" in site.apply("-t", "local", code=2)
-    assert site.read("out") is None
-
-
 def test_password_in_defaults_is_reported_only_while_a_target_uses_it(site):
     role(site, writes(site, "x"), defaults="smtp_password: admin")
     ansible_inventory(site)
@@ -333,7 +269,7 @@ def test_advice_for_blockinfile_takes_over_the_block_of_ansible(site):
     assert site.read("config.txt") == block.format("cec=0")
 
 
-@pytest.mark.tier("full", "preflight-vars")
+@pytest.mark.full_for("preflight-vars")
 @pytest.mark.parametrize("place", ["playbook", "preflight-vars"])
 def test_secret_that_only_preflight_reads_leaves_ansible_its_password(site, place):
     task = renders(site, "wifi.j2")
@@ -385,38 +321,6 @@ def move_to_actions(site):
     (site.folder / "roles").rename(site.folder / "actions")
 
 
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("place", ["roles", "actions"])
-def test_order_of_the_search_is_the_same_in_a_run_and_in_a_bundle(site, tmp_path, place):
-    folder = {"sync": {"src": "films", "dest": str(site.folder / "copy")}}
-    tasks = renders(site, "both"), copies(site, "both"), copies(site, "templates/raw"), folder
-    role(site, *tasks, copies(site, "old"), {"uses": "kiosk/part"})
-    role(site, renders(site, "hosts", "hosts.out"), name="kiosk/part")
-    names = "files/both templates/both templates/raw files/films/a files/old templates/hosts"
-    for name in names.split():
-        site.write(f"roles/kiosk/{name}", name)
-    site.write("old", "project")
-    site.write("hosts", "project")
-    call = {"uses": "kiosk", "ignore_warnings": ["action_file_hidden"] * (place == "actions")}
-    site.playbook(call, copies(site, "./hosts") | {"when": "facts.hostname == ''"})
-    expected = {"out": "templates/both", "both.out": "files/both", "raw.out": "templates/raw"}
-    expected |= {"copy/a": "files/films/a", "old.out": "files/old", "hosts.out": "templates/hosts"}
-    if place == "actions":
-        move_to_actions(site)
-        expected |= {"old.out": "project", "hosts.out": "project"}
-    apply_strictly(site)
-    assert {name: site.read(name) for name in expected} == expected
-
-    site.run("stage", "site.yml", "--bundle-output-dir", str(tmp_path / "stick"))
-    (bundle,) = (tmp_path / "stick").glob("*.zip")
-    with zipfile.ZipFile(bundle) as archive:
-        assert (b"in_roles" in archive.read("plan.json")) == (place == "roles")
-    for name in expected:
-        site.write(name, "drifted")
-    site.run("apply", "--bundle", str(bundle), "-t", "here")
-    assert {name: site.read(name) for name in expected} == expected
-
-
 def test_a_file_beside_an_action_outside_roles_comes_first(site):
     role(site, renders(site, "page"), copies(site, "page"))
     for folder in ("", "templates/", "files/", "roles/kiosk/templates/", "roles/kiosk/files/"):
@@ -427,69 +331,10 @@ def test_a_file_beside_an_action_outside_roles_comes_first(site):
     assert (site.read("out"), site.read("page.out")) == ("beside", "beside")
 
 
-@pytest.mark.tier("full")
-def test_a_role_finds_each_file_where_ansible_does(site):
-    ansible_inventory(site)
-    names, ours, theirs = [], [], []
-    for module, folder, task in (("copy", "files", copies), ("template", "templates", renders)):
-        places = [f"roles/kiosk/{folder}", "roles/kiosk", f"roles/outer/{folder}", folder, "."]
-        for first in range(len(places)):
-            names.append(name := f"{module}{first}")
-            for place in places[first:]:
-                site.write(f"{place}/{name}", place)
-            ours.append(
-                copies(site, name) if task is copies else renders(site, name, f"{name}.out")
-            )
-            theirs.append({module: {"src": name, "dest": str(site.folder / f"{name}.theirs")}})
-    role(site, *ours)
-    role(site, {"uses": "kiosk"}, name="outer")
-    site.write("roles/kiosk/tasks/main.yml", json.dumps(theirs))
-    site.write("roles/outer/meta/main.yml", "dependencies: [kiosk]")
-    site.write("play.yml", "[{hosts: all, gather_facts: false, roles: [outer]}]")
-    site.playbook({"uses": "outer"})
-    apply_strictly(site)
-    ansible(site, "play.yml")
-    assert {name: site.read(f"{name}.out") for name in names} == {
-        name: site.read(f"{name}.theirs") for name in names
-    }
-
-
 def inventory_named_hosts(site):
     site.write("hosts", "here ansible_connection=local password=rosebud\n")
     site.write("group_vars/all.yml", "key: rosebud")
     site.write("preflight.yml", "inventory: {hosts_file: hosts, vars_dir: .}  # rosebud")
-
-
-@pytest.mark.tier("full")
-def test_an_actions_own_file_wins_over_the_inventory(site, tmp_path):
-    inventory_named_hosts(site)
-    folder = {"sync": {"src": "group_vars", "dest": str(site.folder / "copy")}}
-    first = sh("echo read") | {"register": "first", "read_only": True}
-    explicit = {"file": {"src": "../../hosts", "dest": str(site.folder / "explicit")}}
-    tasks = first, renders(site, "hosts"), copies(site, "preflight.yml"), folder, explicit
-    role(site, *tasks)
-    site.write("roles/kiosk/templates/hosts", "own {{ first.stdout }}")
-    site.write("roles/kiosk/files/preflight.yml", "own")
-    site.write("roles/kiosk/files/group_vars/all.yml", "own")
-    move_to_actions(site)
-    site.write("actions/backup/action.yml", json.dumps({"tasks": [copies(site, "hosts")]}))
-    site.playbook({"uses": "kiosk"}, {"uses": "backup"})  # so the bundle has both files
-    expected = {"out": "own read", "preflight.yml.out": "own", "copy/all.yml": "own"}
-    expected |= dict.fromkeys(("hosts.out", "explicit"), site.read("hosts"))
-    site.run("check", "site.yml", "--save", "seen.json")
-    site.run("apply", "--reviewed", "seen.json")
-    assert {name: site.read(name) for name in expected} == expected
-    assert '"edited"' not in site.run("status", "--output", "json")
-    site.edit("actions/kiosk/files/preflight.yml", "own", "later")
-    assert '"edited"' in site.run("status", "--output", "json")
-    expected["preflight.yml.out"] = "later"
-
-    site.run("stage", "site.yml", "--bundle-output-dir", str(tmp_path / "stick"))
-    (bundle,) = (tmp_path / "stick").glob("*.zip")
-    for name in expected:
-        site.write(name, "drifted")
-    site.run("apply", "--bundle", str(bundle), "-t", "here")
-    assert {name: site.read(name) for name in expected} == expected
 
 
 @pytest.mark.parametrize(("place", "name"), [("actions", "hosts"), ("roles", "staging")])
@@ -507,7 +352,7 @@ def test_src_that_means_a_template_does_not_copy_an_inventory(site, place, name)
     assert not of_plugin.find(name).exists()
 
 
-@pytest.mark.tier("full", "copies-./hosts", "copies-{{ 'ho' ~ 'sts' }}", "renders-./hosts")
+@pytest.mark.full_for("copies-./hosts", "copies-{{ 'ho' ~ 'sts' }}", "renders-./hosts")
 @pytest.mark.parametrize("name", ["hosts", "./hosts", "{{ 'ho' ~ 'sts' }}"])
 @pytest.mark.parametrize("task", [copies, renders])
 def test_a_role_that_lacks_its_file_does_not_send_the_inventory(site, task, name):
@@ -575,7 +420,6 @@ def test_bundle_takes_no_inventory_for_a_plugins_param(site, tmp_path):
     assert b"rosebud" not in content
 
 
-@pytest.mark.tier("quick")
 def test_src_does_not_copy_a_template(site):
     hint = "write content_template instead of src, or `src: templates/smb.j2` to copy it as it is"
     site.write("roles/kiosk/templates/smb.j2", "{{ share }}")
@@ -589,7 +433,6 @@ def test_src_does_not_copy_a_template(site):
     assert site.read("smb.j2.out") == "works"
 
 
-@pytest.mark.tier("quick")
 def test_mistakes_about_a_template_are_found_by_validate(site):
     template = site.write("roles/kiosk/templates/autostart", "{{ kiosk_ulr }}")
     role(site, renders(site, "autostrat"), renders(site, "autostart", "b"), defaults="kiosk_url: a")
@@ -598,7 +441,6 @@ def test_mistakes_about_a_template_are_found_by_validate(site):
     assert "autostart:1: vars.kiosk_ulr is not defined; did you mean 'kiosk_url'?" in output
 
 
-@pytest.mark.tier("quick")
 def test_plugin_searches_files_in_the_same_order(site, tmp_path):
     def find(name):
         task = prepare(Request(playbook=site.folder / "site.yml")).playbook.tasks[0]
@@ -616,7 +458,6 @@ def test_plugin_searches_files_in_the_same_order(site, tmp_path):
     assert find("a") == site.folder / "actions/kiosk/files/a"
 
 
-@pytest.mark.tier("quick")
 def test_unrelated_folders_change_nothing(site):
     role(site, writes(site, "{{ page }}", when="page"))
     site.playbook({"uses": "kiosk"}, vars={"page": "a"})
@@ -629,7 +470,7 @@ def test_unrelated_folders_change_nothing(site):
     assert site.read("out") == "a"
 
 
-@pytest.mark.tier("full", "vars/main.yml")
+@pytest.mark.full_for("vars/main.yml")
 @pytest.mark.parametrize(
     "name", ["defaults/main.yml", "vars/main.yml", "templates/page.j2", "files/logo"]
 )

@@ -47,8 +47,7 @@ def test_svg_is_no_error_page(tmp_path):
     assert site.read("player/logo.svg") == "<svg/>"
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "page")
+@pytest.mark.full_except("page")
 @pytest.mark.parametrize("fault", FAULTS)
 def test_films_stay_until_the_cms_recovers(tmp_path, fault):
     path, answer, error = FAULTS[fault]

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from tests.support.command import preflight
-from tests.support.git_server import git_server
 
 pytestmark = pytest.mark.skipif(
     not (shutil.which("node") and shutil.which("esbuild")),
@@ -56,7 +55,7 @@ def assert_says(project: Path, message: str) -> None:
     assert (outcome.code, message in outcome.out) == (0, True), outcome
 
 
-@pytest.mark.tier("full", "commonjs")
+@pytest.mark.full_for("commonjs")
 @pytest.mark.parametrize("kind", ["commonjs", "module"])
 def test_pin_covers_the_packages(kind: str, tmp_path: Path) -> None:
     write(tmp_path, PROJECT | {"package.json": json.dumps({"type": kind})})
@@ -66,22 +65,6 @@ def test_pin_covers_the_packages(kind: str, tmp_path: Path) -> None:
     build(tmp_path, "mills")
     refused = preflight(tmp_path, "check", "site.yml")
     assert (refused.code, "plugins.lock" in refused.err) == (2, True), refused
-
-
-@pytest.mark.tier("full")
-def test_built_file_is_fetched_and_staged_without_its_sources(tmp_path: Path) -> None:
-    built, project = build(tmp_path / "author", "lilies"), tmp_path / "project"
-    shutil.rmtree(tmp_path / "author")
-    with git_server(tmp_path / "repositories") as server:
-        server.commit("org/repo", {})
-        write(server.root / "org/repo.git", {PLUGIN: built})
-        server.commit("org/repo", {}, "v1")
-        config = f"{HOSTS}plugins: {{browser_policy: '{server.host}/org/repo/plugins@v1'}}"
-        write(project, PROJECT | {"preflight.yml": config})
-        server.configure(project / "home")
-        assert_says(project, "water lilies")
-    staged = preflight(project, "stage", "site.yml")
-    assert staged.code == 0, staged
 
 
 def test_sample_starts_as_an_es_module(tmp_path: Path) -> None:

@@ -109,23 +109,6 @@ def test_a_value_stays_hidden_if_it_no_longer_reaches_the_plugin(folder, first, 
     assert_nowhere(folder, retried)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.parametrize(
-    ("first", "second", "value", "result"),
-    [
-        ("-e", "--secret-var", "a{{ 'b' }}", "a{{ 'b' }}"),
-        ("--secret-var", "-e", "a{{ 'b' }}", "ab"),
-        ("--secret-var", "-e", "@home", "@home"),
-    ],
-)
-def test_each_flag_reads_its_value_as_usual(folder, tmp_path, first, second, value, result):
-    write(folder, gate(folder), saving(folder), declarations=SCHEMA)
-    run(folder, "apply", *giving(folder, first, OLD))
-    (tmp_path / "go").touch()
-    assert preflight(folder, "retry", *giving(folder, second, value), alone=True).code == 0
-    assert (tmp_path / "page").read_text() == result
-
-
 @pytest.mark.parametrize("processes", [1, 2])
 def test_a_value_that_comes_through_a_result_is_not_kept(folder, processes):
     hosts = [{"name": name, "transport": "local"} for name in "ab"]

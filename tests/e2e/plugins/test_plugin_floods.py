@@ -6,7 +6,6 @@ import json
 import subprocess
 import sys
 from pathlib import Path
-from typing import cast
 
 import pytest
 
@@ -94,8 +93,7 @@ def apply(folder: Path, flood: str) -> tuple[list[dict[str, object]], float]:
     return [json.loads(line) for line in output.read_bytes().splitlines()], (after - before) / 1024
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "one line of a quarter of a gigabyte")
+@pytest.mark.full_except("one line of a quarter of a gigabyte")
 @pytest.mark.parametrize("flood", _FLOODS)
 def test_flood_uses_bounded_memory_and_the_next_task_works(tmp_path: Path, flood: str) -> None:
     events, grown_mib = apply(tmp_path, _FLOODS[flood])
@@ -107,16 +105,3 @@ def test_flood_uses_bounded_memory_and_the_next_task_works(tmp_path: Path, flood
     assert len([event for event in events if event["type"] == "plugin_spawned"]) == 1
     # A message can be 64 MiB and may be copied once.
     assert grown_mib < (150 if too_large else 12)
-
-
-@pytest.mark.tier("full")
-def test_every_line_of_a_flood_of_output_is_in_the_record(tmp_path: Path) -> None:
-    flood = """
-put(b"".join(b'{"jsonrpc":"2.0","method":"output","params":{"line":"%d"}}\\n' % n
-             for n in range(100000)))
-"""
-    events, grown_mib = apply(tmp_path, flood)
-    output = [event["lines"] for event in events if event["type"] == "task_output"]
-    lines = [line["text"] for some in output for line in cast("list[dict[str, str]]", some)]
-    assert lines == [str(number) for number in range(100_000)]
-    assert grown_mib < 120

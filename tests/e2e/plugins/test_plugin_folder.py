@@ -150,7 +150,6 @@ def room(tmp_path):
     return tmp_path / "project/room"
 
 
-@pytest.mark.tier("quick")
 def test_worker_runs_the_plugin_in_the_projects_folder(room):
     hosts = [{"name": name, "transport": "local"} for name in "ab"]
     create(room.parent, {"preflight.yml": {"inventory": {"hosts": hosts}}})
@@ -202,14 +201,12 @@ def stage_as(release, tmp_path, start, playbook):
             bundle.writestr(name, data)
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("release", ["0.5.0", "0.7.0"])
 def test_bundle_of_an_earlier_release_runs_the_plugin_where_it_was_staged(tmp_path, room, release):
     stage_as(release, tmp_path, room, "site.yml")
     assert apply(tmp_path, "--bundle", "old.zip") == (["fallback room"], [])
 
 
-@pytest.mark.tier("quick")
 def test_plugin_is_inspected_in_the_projects_folder(room):
     path = room.parent / "plugins/preflight-plugin-cms"
     path.write_text(path.read_text().replace('"cms", "1"', '"cms", Path("logo").read_text()'))
@@ -222,10 +219,9 @@ def test_plugin_is_inspected_in_the_projects_folder(room):
 REPORTS = '" ".join("full:" * Path(x).is_absolute() + Path(x).read_text() for x in args.values())'
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", release="0.5.0")
-@pytest.mark.tier("ci", calls=[{"source": "a"}, {"src": "{{ 'b' }}"}])
-@pytest.mark.tier("ci", slides="full:a full:b top")
+@pytest.mark.full_except(release="0.5.0")
+@pytest.mark.full_except(calls=[{"source": "a"}, {"src": "{{ 'b' }}"}])
+@pytest.mark.full_except(slides="full:a full:b top")
 @pytest.mark.parametrize(
     ("release", "start", "calls", "slides"),
     [

@@ -17,7 +17,6 @@ from preflight.plugins.verify.kit import Kit, Subject
 from preflight.plugins.verify.scenarios import SCENARIOS
 from tests.support.command import environment, preflight
 from tests.support.preloaded import HEADLESS
-from tests.support.pty_command import PtyCommand
 from tests.support.wheels import write_plugin
 
 NOTE = """\
@@ -43,7 +42,6 @@ class Note:
 serve(Note)
 """
 RUN = "plugin", "run", "note", "--config", '{"token": "{{ token }}"}'
-DEBUG = *RUN, "-e", "token=t", "--params", '{"check": "breakpoint()"}'
 
 
 @pytest.fixture
@@ -96,35 +94,10 @@ def test_run_takes_one_target(note: Path, tmp_path: Path) -> None:
     assert (refused.code, "selects 2 targets" in refused.err) == (2, True)
 
 
-@pytest.mark.tier("full")
-def test_breakpoint_opens_the_debugger(note: Path, tmp_path: Path) -> None:
-    piped = preflight(tmp_path, *DEBUG, stdin="p answer + 1000\nc\n")
-    assert (piped.code, "(Pdb) 1042" in piped.err) == (0, True), piped
-    left = preflight(tmp_path, *DEBUG, stdin="q\n")
-    assert "has no terminal" not in left.out + left.err
-    terminal = PtyCommand(tmp_path, [HEADLESS, *DEBUG], environment(tmp_path))
-    try:
-        terminal.until("(Pdb)")
-        terminal.type("p answer + 1000\n")
-        terminal.until("1042")
-        terminal.type("c\n")
-    except BaseException:
-        terminal.kill()
-        raise
-    assert terminal.end() == 0
-
-
 def test_verify_sends_a_given_or_generated_config(note: Path) -> None:
     assert "config generated" in kit_after(note, "V2-IM-01", params={}).generated_note
     with pytest.raises(ConformanceError, match=r"it rejected its config: .*401"):
         kit_after(note, "V2-IM-01", params={}, config={"token": "*"})
-
-
-@pytest.mark.tier("full")
-def test_verify_cancels_work_that_uses_no_handle(note: Path) -> None:
-    kit_after(note, "V2-GR-01", params={"apply": "ctx.wait(600)"})
-    with pytest.raises(ConformanceError, match="after apply was cancelled with no operation"):
-        kit_after(note, "V2-GR-01", params={"apply": "handle.run_command('x'); Event().wait()"})
 
 
 def test_replay_names_the_masked_secret(note: Path, tmp_path: Path) -> None:

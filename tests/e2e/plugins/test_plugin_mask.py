@@ -190,12 +190,3 @@ def test_verify_finds_a_secret_that_is_masked_too_late(tmp_path):
     verify("self.obtain(handle) and self.obtain(handle)")
     with pytest.raises(ConformanceError, match="mask it first"):
         verify(f"handle.output({HIDDEN}) or self.obtain(handle)")
-
-
-@pytest.mark.tier("full")
-def test_the_report_of_verify_masks_it(tmp_path):
-    folder = project(tmp_path)
-    params = json.dumps({"check": f"self.obtain(handle) and {{}}[{HIDDEN}]"})
-    outcome = preflight(folder, "plugin", "verify", "probe", "--params", params, "--output", "json")
-    assert MASK in outcome.out
-    assert_nowhere(folder, outcome)

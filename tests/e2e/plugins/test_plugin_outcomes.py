@@ -108,7 +108,7 @@ def test_only_an_apply_with_a_change_triggers_handlers_and_registers_it(site, fo
     assert site.exit_code("status", "--exit-code") == 0
 
 
-@pytest.mark.tier("full", "loop")
+@pytest.mark.full_for("loop")
 @forms
 def test_status_and_watch_count_only_predicted_changes(site, form):
     site.write(**form)
@@ -130,7 +130,7 @@ def test_status_and_watch_count_only_predicted_changes(site, form):
     assert site.exit_code("watch") == 4
 
 
-@pytest.mark.tier("full", "True-single", "True-loop", "False-loop")
+@pytest.mark.full_for("True-single", "True-loop", "False-loop")
 @forms
 @pytest.mark.parametrize("is_seen", [True, False])
 def test_a_dry_run_says_what_it_cannot_predict(site, form, is_seen):
@@ -145,7 +145,7 @@ def test_a_dry_run_says_what_it_cannot_predict(site, form, is_seen):
         assert ("present" in shown) != is_seen
 
 
-@pytest.mark.tier("full", "loop")
+@pytest.mark.full_for("loop")
 @forms
 def test_a_review_binds_the_predicted_changes(site, form):
     site.write(**form)
@@ -161,17 +161,7 @@ def test_a_review_binds_the_predicted_changes(site, form):
     assert "quick" not in site.take_calls()
 
 
-@pytest.mark.tier("full")
-def test_a_review_covers_the_tasks_that_depend_on_an_open_outcome(site):
-    reader = {"name": "Reader", "when": "not result.changed", "shell": {"script": "true"}}
-    site.write(reader, register="result")
-    site.run()
-    site.run("check", "--save", "review.json")
-    assert site.statuses("apply", "--reviewed", "review.json") == ["ok", "skipped", "changed"]
-    assert site.outcome.code == 0
-
-
-@pytest.mark.tier("full", "loop")
+@pytest.mark.full_for("loop")
 @forms
 def test_a_review_allows_a_further_attempt_with_nothing_left_to_predict(site, form):
     site.write(retries=1, **form)
@@ -192,7 +182,7 @@ def test_a_rollout_reads_each_diff_and_applies_what_no_check_can_see(site):
     assert (site / "b-unseen").exists()
 
 
-@pytest.mark.tier("full", "True-single", "None-loop")
+@pytest.mark.full_for("True-single", "None-loop")
 @forms
 @pytest.mark.parametrize("admits", [True, None])
 def test_a_change_before_a_failure_triggers_the_handler_in_the_retry(site, form, admits):
@@ -203,7 +193,7 @@ def test_a_change_before_a_failure_triggers_the_handler_in_the_retry(site, form,
     assert [each["status"] for each in events(outcome, "task_finished")] == ["ok", "changed"]
 
 
-@pytest.mark.tier("full", "loop")
+@pytest.mark.full_for("loop")
 @forms
 def test_a_failure_without_a_change_triggers_no_handler(site, form):
     site.write(**form)
@@ -213,7 +203,7 @@ def test_a_failure_without_a_change_triggers_no_handler(site, form):
     assert site.statuses() == ["ok", "skipped"]
 
 
-@pytest.mark.tier("full", status="ok")
+@pytest.mark.full_for(status="ok")
 @forms
 @pytest.mark.parametrize(("fault", "status"), [("fail", "changed"), ("fail-early", "ok")])
 def test_a_further_attempt_reports_the_change_of_the_first(site, form, fault, status):
@@ -223,15 +213,7 @@ def test_a_further_attempt_reports_the_change_of_the_first(site, form, fault, st
     assert site.run()["Tool"]["status"] == status
 
 
-@pytest.mark.tier("full")
-def test_an_apply_without_a_change_drops_the_diff_of_its_check(site):
-    check = "CheckResult(True, changes=[Change('volume', '20', '70')])"
-    write(site.folder, probe(check, "ApplyResult(changed=False, settles_later=True)", name="Tool"))
-    result = site.run()["Tool"]
-    assert (result["status"], result.get("changes")) == ("ok", None)
-
-
-@pytest.mark.tier("full", "loop")
+@pytest.mark.full_for("loop")
 @forms
 def test_a_skipped_task_is_up_to_date_and_is_no_pending_handler(site, form):
     check = "CheckResult(ctx.apply_follows, 'not here', skipped=not ctx.apply_follows)"
@@ -273,16 +255,6 @@ for call in map(json.loads, sys.stdin):
     result = site.run()["Tool"]
     assert result["status"] == status
     assert ("$.changed" in result.get("error", "")) == bool(capabilities)
-
-
-@pytest.mark.tier("full")
-def test_exec_reports_whether_the_module_changed_anything(site):
-    params = json.dumps({"path": f"{site.folder}/"})
-    command = ("exec", "-t", "a", "--output", "json", "--module", "tool", "--params", params)
-    for flags, status in [((), "changed"), (["--apply"], "changed"), (["--apply"], "ok")]:
-        result = events(preflight(site.folder, *command, *flags), "task_finished")[0]
-        assert result["status"] == status
-        assert (site / "unseen").exists() == bool(flags)
 
 
 def test_the_harness_passes_on_apply_follows():

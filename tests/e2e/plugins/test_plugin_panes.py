@@ -40,7 +40,7 @@ def words(lines):
     return " ".join(" ".join(map(text_of, lines)).split())
 
 
-@pytest.mark.tier("full", "workers")
+@pytest.mark.full_for("workers")
 @in_workers
 def test_running_command_shows_its_lines_and_age(tmp_path, flags):
     wait = f"until [ -e {tmp_path}/go ]; do sleep 0.1; done"

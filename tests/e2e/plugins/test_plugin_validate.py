@@ -118,7 +118,7 @@ def test_a_warning_is_shown_and_a_task_can_ignore_it(site):
     ],
     ids=["invalid", "exception", "crash", "type"],
 )
-@pytest.mark.tier("full", "invalid", "type")
+@pytest.mark.full_for("invalid", "type")
 def test_a_failure_refuses_the_run(site, body, expected):
     site.plugin(body)
     site.tasks(site.first, TASK)

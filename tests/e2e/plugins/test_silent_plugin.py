@@ -48,10 +48,3 @@ def test_verify_masks_stderr_before_it_cuts_it(site):
     assert "ValueError: bad ******" in output
     assert "zebra" not in output
     assert "--answers" not in output
-
-
-@pytest.mark.tier("full")
-def test_verify_names_the_script_that_got_an_empty_answer(site):
-    output = site.run("plugin", "verify", "mute", "--params", '{"key": "k"}', code=1)
-    assert "ValueError: bad k" in output
-    assert "--answers" in output

@@ -1,12 +1,9 @@
 """The ``check --save`` and ``apply --reviewed`` commands."""
 
-import subprocess
-import sys
 from functools import partial
 
 import pytest
 
-from tests.support.command import environment
 from tests.support.command import environment as in_folder
 from tests.support.command import preflight as run_command
 from tests.support.command import preflight as run_preflight
@@ -123,21 +120,3 @@ def test_report_ends_with_the_failure_to_save(preflight, tmp_path, flags):
     assert "nothing was saved" in "".join(out.splitlines()[-5:])
     assert "--reviewed" not in out
     assert "exit 0" not in out
-
-
-@pytest.mark.tier("full")
-def test_review_is_saved_when_stdout_fails(preflight, tmp_path):
-    line = [
-        sys.executable,
-        "-m",
-        "preflight_tui",
-        "--no-ui",
-        "check",
-        "site.yml",
-        "--save",
-        "s.json",
-    ]
-    with open("/dev/full", "wb") as full:
-        subprocess.run(line, cwd=tmp_path, env=environment(tmp_path), stdout=full)
-    assert preflight("apply", "--reviewed", "s.json")[0] == 0
-    assert (tmp_path / "a").read_text() == "hi"

@@ -94,9 +94,8 @@ def test_item_restores_what_an_earlier_item_removed(site):
     assert os.listdir(site.folder / "kept/sub") == []
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "change3-3", "change6-0")
-@pytest.mark.tier("ci", change=("site.yml", "disk.rc == limit", "true"))
+@pytest.mark.full_except("change3-3", "change6-0")
+@pytest.mark.full_except(change=("site.yml", "disk.rc == limit", "true"))
 @pytest.mark.parametrize(
     ("change", "code"),
     [

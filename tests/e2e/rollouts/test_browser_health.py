@@ -118,7 +118,7 @@ def manuals_checks():
     return checks
 
 
-@pytest.mark.tier("full", "empty page", "killed renderer")
+@pytest.mark.full_for("empty page", "killed renderer")
 @pytest.mark.parametrize(
     "page",
     [None, (502, BAD_GATEWAY), EMPTY],

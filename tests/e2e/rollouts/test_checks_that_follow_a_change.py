@@ -9,8 +9,6 @@ import pytest
 
 from tests.support.site import Site, sh
 
-pytestmark = pytest.mark.tier("ci")
-
 WAVES = "--waves", "1,rest", "--soak", "0"
 BAD = "-e", "version=2", "-e", "extra=bad"
 PAGE = {"file": {"dest": "{{ target.name }}", "content": "v{{ version }}{{ extra }}"}}

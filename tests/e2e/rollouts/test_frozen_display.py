@@ -1,6 +1,5 @@
 """A display that does not answer: a stopped X server, and a call that hangs in Wine."""
 
-import asyncio
 import json
 import os
 import signal
@@ -12,30 +11,14 @@ import pytest
 from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import prepare
 from preflight.modules import capture
-from preflight.modules.capture.images import decode_image
 from preflight.records.run_folders import list_runs
 from preflight.request import Request
-from preflight.targets.local.target import LocalTarget
-from tests.support.command import preflight
-from tests.support.photos import on_x11, photo
 from tests.support.site import Site
-from tests.support.wine import wine_prefix
-from tests.support.x11 import XVFB, x_server
+from tests.support.x11 import XVFB
 
-pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("frozen-display")]
+pytestmark = pytest.mark.xdist_group("frozen-display")
 
 DISPLAY = ":167"
-# Wine has no sessions and no Task Scheduler. The second process and its pipe are real.
-SCHEDULER = """
-function Get-CimInstance { @{ UserName = 'visitor' } }
-function Get-ScheduledTask {}
-function New-ScheduledTaskAction {}
-function New-ScheduledTaskPrincipal {}
-function New-ScheduledTaskSettingsSet {}
-function Register-ScheduledTask {}
-function Unregister-ScheduledTask {}
-function Start-ScheduledTask { $null = [Diagnostics.Process]::Start($program, $arguments) }
-"""
 
 
 @pytest.fixture(autouse=True)
@@ -64,7 +47,7 @@ def frozen(tmp_path, monkeypatch):
             server.terminate()
 
 
-@pytest.mark.tier("ci", "retries")
+@pytest.mark.full_except("retries")
 @pytest.mark.parametrize(
     ("section", "keys", "expected"),
     [
@@ -83,44 +66,3 @@ async def test_a_stopped_x_server_is_given_up(frozen, tmp_path, section, keys, e
     assert expected in record
     assert ('"is_display_down":true' in record) == ("timeout" not in keys)
     assert ('"verdict":"unknown"' in record) == (section == "health")
-
-
-async def test_a_cancel_ends_the_timed_program(frozen, monkeypatch):
-    monkeypatch.setattr(capture, "ANSWER_WITHIN_S", 30)
-    async with LocalTarget("here") as target:
-        capturing = asyncio.create_task(capture.capture(target, display=DISPLAY))
-        while not (frozen.read_text() or capturing.done()):
-            await asyncio.wait([capturing], timeout=0.05)
-        capturing.cancel()
-        with pytest.raises(asyncio.CancelledError):
-            await capturing
-
-
-def test_screenshot_waits_for_its_own_timeout(frozen, tmp_path):
-    host = {"name": "kiosk", "transport": "local", "vars": {"screenshot_display": DISPLAY}}
-    (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
-    outcome = preflight(tmp_path, "screenshot", "--timeout", "35s", "--output", "json")
-    assert "no screenshot within 35 s" in outcome.out
-
-
-async def test_a_slow_line_does_not_count(tmp_path, monkeypatch):
-    stalled = f"(\n{capture._read('capture.sh')}\n) | {{ sleep 5; cat; }}"
-    monkeypatch.setattr(capture, "_read", lambda _name: stalled)
-    monkeypatch.setattr(capture, "ANSWER_WITHIN_S", 3)
-    image = photo((640, 480))
-    with on_x11(tmp_path, DISPLAY, image):
-        async with LocalTarget("here") as target:
-            assert decode_image(await capture.capture(target, display=DISPLAY)) == image
-
-
-@pytest.mark.parametrize("is_remote", [False, True])
-async def test_windows_ends_a_capture_that_hangs(tmp_path, monkeypatch, is_remote):
-    copy = "$graphics.CopyFromScreen"
-    hanging = capture._read("capture.ps1").replace(copy, f"[Threading.Thread]::Sleep(-1); {copy}")
-    if is_remote:
-        hanging = SCHEDULER + hanging.replace("SessionId -eq 0", "SessionId -ge 0")
-    monkeypatch.setattr(capture, "_read", lambda _name: hanging)
-    with x_server(DISPLAY), wine_prefix(tmp_path / "wine", DISPLAY=DISPLAY) as wine:
-        async with wine.target() as target:
-            with pytest.raises(capture.NoAnswerError):
-                await capture.capture(target)

@@ -72,7 +72,6 @@ def test_workers_evaluate_health(site):
     assert found == {"a": "healthy", "b": "unhealthy"}
 
 
-@pytest.mark.tier("quick")
 def test_a_loop_without_items_gives_no_verdict(site):
     site.playbook(health=[{"for_each": "{{ parts }}", **sh("false")}], vars={"parts": []})
     assert "here health: no health check passed or failed" in site.run("health", "site.yml")
@@ -109,7 +108,6 @@ def test_the_status_keeps_the_verdict_apart_from_drift(site):
     assert "has no health checks" in site.run("health", "site.yml", code=2)
 
 
-@pytest.mark.tier("quick")
 def test_validation_refuses_changes(site):
     site.write("actions/fix/action.yml", json.dumps({"tasks": [{"name": "Cure", **sh("true")}]}))
     checks = {
@@ -131,7 +129,6 @@ def test_validation_refuses_changes(site):
     assert site.read("ran") is None
 
 
-@pytest.mark.tier("quick")
 def test_checks_work_like_tasks(site):
     site.targets("a", "b")
     site.write("only-b.yml", json.dumps({"targets": "b", "health": [sh("echo no >&2; exit 1")]}))
@@ -154,7 +151,6 @@ def test_checks_work_like_tasks(site):
     assert "  health:\n    2  shell" in site.run("plan", "site.yml", "-t", "a")
 
 
-@pytest.mark.tier("quick", "check4")
 @pytest.mark.parametrize(
     "check",
     [

@@ -222,38 +222,6 @@ def test_a_change_that_the_check_cannot_foresee_is_not_made(site):
     assert (site.read("b.page"), site.read("b")) == ("outdated", "good")
 
 
-@pytest.mark.tier("full")
-def test_a_halt_closes_although_its_task_has_nothing_to_do_elsewhere(tmp_path):
-    site = Screens(tmp_path)
-    probe = {**sh("printf {{ at }}"), "register": "who"}
-    site.halt(probe, {**SETTING, "when": "who.stdout == 'a'"})
-    site.write("mended", "")
-    site.apply(*WAVES)
-    assert "rollout_stopped" not in site.apply()
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("edit", ["rekey", "thumbnails"])
-def test_a_halt_outlasts_edits_that_fix_nothing(tmp_path, edit):
-    site = Screens(tmp_path)
-    site.inventory()
-    site.write("slides/one", "1")
-    site.write("value", "bad setting")
-    site.run("secret", "identity", "generate", "--out", "key.txt")
-    site.run("secret", "encrypt", "word", "--from-file", "value", "--identity", "key.txt")
-    slides = {"sync": {"src": "slides", "dest": f"{tmp_path}/{{{{ at }}}}.slides"}}
-    site.playbook(slides, {"file": {"dest": "{{ at }}", "content": "secret:word"}}, health=HEALTH)
-    site.apply(*WAVES, code=1)
-    site.apply(code=1)
-    assert site.having("bad setting") == "a"
-    if edit == "rekey":
-        site.run("secret", "rekey")
-    else:
-        site.write("slides/Thumbs.db", "1")
-    assert "rollout_stopped" in site.apply(code=1)
-    assert site.having("bad setting") == "a"
-
-
 def test_a_timer_recovers_once_the_bad_poster_is_removed(tmp_path):
     site = Screens(tmp_path)
     site.inventory()

@@ -94,9 +94,8 @@ def test_a_task_looks_again_after_a_minute(site, apply_here, monkeypatch):
     assert site.read("setting") == "right"
 
 
-@pytest.mark.parametrize(
-    "flags", [[], pytest.param(["--processes", "2"], marks=pytest.mark.tier("full"))]
-)
+@pytest.mark.full_for(flags=["--processes", "2"])
+@pytest.mark.parametrize("flags", [[], ["--processes", "2"]])
 def test_without_a_soak_only_the_earlier_waves_are_checked_at_the_end(site, flags):
     site.targets("a", "b")
     site.playbook(CHANGE, health=[COUNT], rollout=ROLLOUT)

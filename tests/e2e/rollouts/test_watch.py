@@ -127,7 +127,7 @@ def import_players(site, *, before=(), **keys):
     site.run("check", "players.yml")
 
 
-@pytest.mark.tier("full", first=[])
+@pytest.mark.full_for(first=[])
 @pytest.mark.parametrize("first", [[], ["players.yml"]])
 def test_an_import_is_watched_through_its_importer(site, server, first):
     import_players(site)
@@ -165,7 +165,6 @@ def test_an_import_with_other_variables_is_also_watched_alone(site):
     assert statuses(site, code=1) == {"a": "unhealthy", "b": "ok"}
 
 
-@pytest.mark.tier("quick")
 def test_a_failing_importer_never_hides_the_problems_of_its_import(site, server):
     configure(site, server, alert_after=1)
     import_players(site, before=[{"assert": {"that": "target.name == 'nobody'"}}])
@@ -309,7 +308,6 @@ def test_a_check_that_hangs_is_unknown(site):
     assert "a: unknown: site.yml: the check took more than 0.1 s" in output
 
 
-@pytest.mark.tier("quick")
 def test_offline_targets_alert_unless_closed_or_never_set_up(site, server):
     with socket.socket() as closed_port:
         closed_port.bind(("127.0.0.1", 0))
@@ -344,7 +342,6 @@ def test_a_target_whose_playbook_is_unknown_is_a_problem(site, server):
     assert "can be checked again: a" in server.accepted[1][1]["text"]
 
 
-@pytest.mark.tier("quick")
 def test_bad_edits_stop_the_heartbeat_but_not_the_watcher(site, server):
     configure(site, server, heartbeat=f"{server.url}/alive")
     with RunningCommand(site.folder, ["watch", "--every", "50ms"]) as watcher:
@@ -475,7 +472,6 @@ def test_systemd_accepts_the_unit_in_the_guide(tmp_path):
     assert (verify.returncode, path.name in verify.stderr) == (0, False), verify.stderr
 
 
-@pytest.mark.tier("ci")
 def test_drift_names_the_failed_apply_once_and_without_its_secret(site, server):
     configure(site, server, alert_after=1)
     judge = ["sh", "-c", "test ! -e fault || { cat fault >&2; exit 1; }", "%s"]

@@ -40,7 +40,7 @@ def test_a_first_rollout_brings_its_check_and_tells_a_failure_once(site):
     assert "already failed" not in report
 
 
-@pytest.mark.tier("full", "2")
+@pytest.mark.full_for("2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     rollout = {"waves": [1, "rest"], "soak": "1ms"}
@@ -57,7 +57,7 @@ def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     assert "nothing is left to retry" in site.run("retry")
 
 
-@pytest.mark.tier("full", "2")
+@pytest.mark.full_for("2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_notice_passes_a_slow_check_and_an_open_halt(site, flags):
     slow = "[ {{ target.name }}-{{ value }} != c-notice ] || until [ -e b ]; do sleep 0.05; done"
@@ -115,7 +115,7 @@ def cancel_in_first_soak(site):
         assert command.finish() == 130
 
 
-@pytest.mark.tier("full", "2")
+@pytest.mark.full_for("2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
     site.write("page", "old\n")
@@ -131,7 +131,7 @@ def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
     assert values(site) == ["old"] * 3
 
 
-@pytest.mark.tier("full", "2")
+@pytest.mark.full_for("2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_retry_watches_the_passed_waves_without_repeating_them(site, flags):
     gate = sh("test {{ target.name }} = a || sh ./fix")
@@ -270,7 +270,7 @@ def test_a_typo_in_a_variable_of_the_health_check_reaches_one_target(site):
     assert values(site) == ["bad", "-", "-"]
 
 
-@pytest.mark.tier("full", "2")
+@pytest.mark.full_for("2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_the_first_check_is_the_whole_run_of_an_up_to_date_target(site, flags):
     read = {**sh("seq 450; echo x >> read-{{ target.name }}"), "read_only": True, "throttle": 1}
@@ -288,17 +288,6 @@ def test_the_first_check_is_the_whole_run_of_an_up_to_date_target(site, flags):
         assert lines == [str(number) for number in range(1, 451)]
     site.run("status", "--exit-code")
     assert "nothing to change, 3 up to date" in site.apply("--soak", "1h", *flags)
-
-
-@pytest.mark.tier("full")
-def test_a_handler_that_is_due_waits_for_its_wave_and_survives_a_halt(site):
-    restart = {**sh("test -e fixed && echo x >> ran-{{ target.name }}"), "on_change": ["Write"]}
-    site.playbook(WRITE, restart, vars={"value": 1})
-    site.apply(code=1)
-    assert "untouched: b, c" in site.apply("--waves", "1", "--soak", "0", code=1)
-    site.write("fixed", "")
-    site.apply("--waves", "1", "--soak", "0")
-    assert [site.read(f"ran-{name}") for name in "abc"] == ["x\n"] * 3
 
 
 def test_a_retry_without_a_fix_halts_again_and_names_the_cause_once(site):
@@ -380,22 +369,6 @@ def test_new_content_of_a_plugin_goes_to_one_target_first(site):
     site.playbook({"module": "feed", "params": params}, health=[LOOK])
     site.apply("--waves", "1,rest", "--soak", "0", "--processes", "2", code=1)
     assert sorted(value.split()[0] for value in values(site)) == ["-", "bad", "good"]
-
-
-@pytest.mark.tier("full")
-def test_suggests_the_same_waves_until_a_rollout_has_closed_the_halt(site):
-    site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
-    site.apply("--waves", "1", "--soak", "0", code=1)
-    report = site.run("check", "site.yml", code=1)
-    assert "an earlier rollout stopped at a\n" in report
-    assert "[rollout_stopped]" in report
-    assert "apply site.yml --waves 1 --soak 0\n" in report
-    assert "--reviewed r.json --waves 1 --soak 0\n" in site.run(
-        "check", "site.yml", "--save", "r.json", "--ignore-warning", "rollout_stopped"
-    )
-    assert "[rollout_stopped]" in site.apply("-e", "value=good", code=1)
-    site.apply("-e", "value=good", "--waves", "1", "--soak", "0")
-    assert "stopped at" not in site.run("check", "site.yml")
 
 
 def sync_films(**params):

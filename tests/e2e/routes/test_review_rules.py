@@ -47,8 +47,7 @@ def story(site, *runs):
     return "\n".join([(site.folder / "site.yml").read_text(), *tasks, str(runs[-1].refusals)])
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "1")
+@pytest.mark.full_except("1")
 async def test_unchanged_review_gives_the_result_of_a_plain_apply(tmp_path, seed):
     plain = machine(tmp_path, "plain", seed)
     expected = await plain.run()
@@ -60,8 +59,7 @@ async def test_unchanged_review_gives_the_result_of_a_plain_apply(tmp_path, seed
     assert snapshot(site.root) == snapshot(plain.root), story(site, check, applied)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "0", "1", "2")
+@pytest.mark.full_except("0", "1", "2")
 async def test_edited_target_is_untouched_or_gets_the_result_of_a_plain_apply(tmp_path, seed):
     random = Random(f"all or nothing {seed}")
     name, text = random.choice(EDITED), random.choice([FOREIGN, None, *TEXTS])
@@ -129,8 +127,7 @@ class EditAtRandom:
             self.is_done = True
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "0", "12", "1", "2")
+@pytest.mark.full_except("0", "12", "1", "2")
 async def test_edit_of_the_target_is_never_lost(tmp_path, seed):
     random, site = Random(f"edit {seed}"), machine(tmp_path, "reviewed", seed)
     check, name = await site.check(), random.choice(EDITED)
@@ -142,8 +139,7 @@ async def test_edit_of_the_target_is_never_lost(tmp_path, seed):
         assert site.read(name) == FOREIGN, f"{name}\n{story(site, check, applied)}"
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "1", "2")
+@pytest.mark.full_except("1", "2")
 async def test_edit_of_a_source_never_reaches_the_target(tmp_path, seed):
     random, site = Random(f"source {seed}"), machine(tmp_path, "reviewed", seed)
     check, source = await site.check(), tmp_path / "files" / random.choice(list(SOURCES))

@@ -75,8 +75,7 @@ def site(request: pytest.FixtureRequest, tmp_path: Path) -> Site:
     return Site(tmp_path, request.param)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "1")
+@pytest.mark.full_except("1")
 def test_over_ssh(site: Site, servers: Servers) -> None:
     server = servers.get()
     site.use_machines(
@@ -93,8 +92,7 @@ def test_over_ssh(site: Site, servers: Servers) -> None:
     site.assert_like_plain_apply()
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "1")
+@pytest.mark.full_except("1")
 def test_from_a_bundle(site: Site) -> None:
     site.use_machines("offline")
     site.succeed("stage", "site.yml", "--bundle-output-dir", "stick")
@@ -104,24 +102,21 @@ def test_from_a_bundle(site: Site) -> None:
     site.assert_like_plain_apply()
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "1")
+@pytest.mark.full_except("1")
 def test_in_worker_processes(site: Site) -> None:
     site.use_machines("one", "two")
     site.succeed("apply", "site.yml", "--processes", "2")
     site.assert_like_plain_apply()
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "1")
+@pytest.mark.full_except("1")
 def test_in_waves(site: Site) -> None:
     site.use_machines("first", "second")
     site.succeed("apply", "site.yml", "--waves", "1,rest", "--soak", "0")
     site.assert_like_plain_apply()
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "1")
+@pytest.mark.full_except("1")
 def test_after_a_failure_and_retry(site: Site) -> None:
     site.use_machines("retried")
     site.closed.touch()
@@ -138,8 +133,7 @@ def test_after_a_failure_and_retry(site: Site) -> None:
         assert any(f"{name}." in task.get("when", "") for name in readings for task in after)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "3")
+@pytest.mark.full_except("3")
 def test_through_a_saved_review(site: Site) -> None:
     site.use_machines("one", "two")
     site.succeed("check", "site.yml", "--save", "seen.json")
@@ -147,8 +141,7 @@ def test_through_a_saved_review(site: Site) -> None:
     site.assert_like_plain_apply()
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "3")
+@pytest.mark.full_except("3")
 def test_through_a_saved_review_with_a_failure_and_retry(site: Site) -> None:
     site.use_machines("retried")
     site.succeed("check", "site.yml", "--save", "seen.json")

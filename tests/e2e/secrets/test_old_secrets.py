@@ -67,7 +67,7 @@ def removing(out):
     ]
 
 
-@pytest.mark.tier("full", "replaced", "rotated")
+@pytest.mark.full_for("replaced", "rotated")
 @pytest.mark.parametrize("later", ["rotated", "replaced", "removed"])
 def test_replacing_or_removing_a_secret_does_not_show_it(site, later):
     out = site.parent / "out"

@@ -35,8 +35,8 @@ def width(request, tmp_path, monkeypatch):
     os.close(master)
 
 
-@pytest.mark.tier(
-    "full", "120-ConciseView", "120-NormalView", "40-ConciseView", "40-NormalView", "80-ConciseView"
+@pytest.mark.full_for(
+    "120-ConciseView", "120-NormalView", "40-ConciseView", "40-NormalView", "80-ConciseView"
 )
 @pytest.mark.parametrize("view", ["ConciseView", "NormalView"])
 def test_no_eight_characters_of_a_secret_are_shown(tmp_path, view, width):

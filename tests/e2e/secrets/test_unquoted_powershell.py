@@ -29,7 +29,7 @@ def apply(folder, env, params, value, *flags):
     return done, got.read_text().split("|")[:-1] if got.exists() else None
 
 
-@pytest.mark.tier("full", "bare", "single", "here-string", "check_script")
+@pytest.mark.full_for("bare", "single", "here-string", "check_script")
 @pytest.mark.parametrize(
     ("params", "value", "damaged"),
     [
@@ -51,7 +51,7 @@ def test_script_that_would_change_its_secret_never_starts(tmp_path, env, params,
     assert got[0] == damaged, done
 
 
-@pytest.mark.tier("full", "single", "filter")
+@pytest.mark.full_for("single", "filter")
 @pytest.mark.parametrize(
     ("value", "forms"),
     [

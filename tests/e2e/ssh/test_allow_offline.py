@@ -13,7 +13,6 @@ from tests.support.wsman.tls import Authority
 
 __all__ = ["closed_port"]
 
-pytestmark = pytest.mark.tier("ci")
 
 APPLY = "apply", "site.yml", "--allow-offline"
 DYING_SESSION = "ForceCommand kill -9 $PPID"
@@ -153,7 +152,7 @@ def test_proxy_command_fails_if_it_cannot_be_run(folder, closed_port, command, f
     assert verdict(folder, *flags, env=env) == expected
 
 
-@pytest.mark.tier("full", "https-later")
+@pytest.mark.full_for("https-later")
 @pytest.mark.parametrize(
     ("https", "verb", "expected"),
     [

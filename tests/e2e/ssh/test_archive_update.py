@@ -10,8 +10,7 @@ from tests.support.tcp_proxy import proxy
 from tests.support.two_releases import UPDATE_BYTES, two_releases
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "show.zip")
+@pytest.mark.full_except("show.zip")
 @pytest.mark.parametrize("name", ["show.zip", "show.tar.gz"])
 async def test_update_sends_only_new_parts(servers, folder, tmp_path, monkeypatch, name):
     (old, new), server = two_releases(), servers.get()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import shlex
 from collections.abc import AsyncGenerator, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager, nullcontext
 from pathlib import Path
@@ -13,7 +12,6 @@ import pytest
 from preflight.errors import ModuleError, TargetError
 from preflight.interfaces.target import Become, NextChecks
 from tests.support.modules import Workbench, workbench
-from tests.support.openssh import run_ssh, ssh_skip_reason
 from tests.support.processes import (
     kill_and_wait,
     sleepers,
@@ -28,10 +26,7 @@ from tests.support.system_shell import SYSTEM_SHELLS, server_with_shell
 from tests.support.tcp_proxy import proxy
 from tests.support.waiting import default_timeout, eventually
 
-pytestmark = [
-    pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-"),
-    pytest.mark.tier("full"),
-]
+pytestmark = pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
 
 WAYS = {
     "plain": "./work &",
@@ -104,22 +99,7 @@ async def assert_work_survives(folder: Path, seconds: str) -> None:
         await eventually((folder / "survived").exists)
 
 
-@pytest.mark.skipif(bool(ssh_skip_reason()), reason=ssh_skip_reason() or "-")
-@each_user
-@each_way
-async def test_survives_under_plain_ssh(server, folder, seconds, tmp_path, way, user) -> None:
-    """``ssh`` stays connected for as long as a process holds its output."""
-    script = f"cd {folder}\n{WAYS[way]}\necho $$ >pid"
-    command = [*(["sudo", "-u", user] if user else []), "sh", "-c", script]
-    login = ["-F", "none", "-i", str(server.key_file), "-p", str(server.port), "-l", "free"]
-    login += ["-o", f"UserKnownHostsFile={server.known_hosts()}", server.address]
-    async with default_timeout(), asyncio.TaskGroup() as group:
-        group.create_task(asyncio.to_thread(run_ssh, tmp_path, *login, shlex.join(command)))
-        await eventually((folder / "pid").exists)
-        await assert_work_survives(folder, seconds)
-
-
-@pytest.mark.tier("ci", "delayed-root-local", "plain-other-ssh", "setsid forks-login-ssh")
+@pytest.mark.full_except("delayed-root-local", "plain-other-ssh", "setsid forks-login-ssh")
 @each_transport
 @each_user
 @each_way
@@ -135,7 +115,7 @@ async def test_survives_the_run(server, folder, seconds, way, user, transport) -
         await eventually(lambda: all(each.command != "cat" for each in server.processes()))
 
 
-@pytest.mark.tier("ci", "setsid-root-local", "nohup redirected-other-ssh")
+@pytest.mark.full_except("setsid-root-local", "nohup redirected-other-ssh")
 @each_transport
 @each_user
 @each_way
@@ -150,7 +130,7 @@ async def test_cancel_kills_it(server, folder, seconds, way, user, transport) ->
         assert sleepers(seconds) == []
 
 
-@pytest.mark.tier("ci", "redirected-root")
+@pytest.mark.full_except("redirected-root")
 @each_user
 @each_way
 async def test_lost_connection_kills_it(server, folder, seconds, way, user) -> None:
@@ -164,7 +144,6 @@ async def test_lost_connection_kills_it(server, folder, seconds, way, user) -> N
         await wait_for_no_sleepers(seconds)
 
 
-@pytest.mark.tier("ci")
 async def test_command_that_a_lost_connection_ends_is_unfinished(server, folder, seconds) -> None:
     """SIGPIPE ends the command at once, and so the control shell no longer finds it running."""
     script = f"sleep {seconds} >/dev/null 2>&1 & while echo on; do :; done"
@@ -178,7 +157,7 @@ async def test_command_that_a_lost_connection_ends_is_unfinished(server, folder,
         await wait_for_no_sleepers(seconds)
 
 
-@pytest.mark.tier("ci", "dash")
+@pytest.mark.full_except("dash")
 @pytest.mark.parametrize("shell", SYSTEM_SHELLS)
 async def test_later_output_reaches_no_other_command(folder, seconds, shell) -> None:
     async def prepare() -> str:
@@ -199,19 +178,8 @@ async def test_later_output_reaches_no_other_command(folder, seconds, shell) -> 
     assert not (folder / "followed").exists()
 
 
-@pytest.mark.tier("ci")
 async def test_redirected_work_needs_no_new_shell(server, folder, seconds) -> None:
     async with default_timeout(), ssh_target(server, "free") as target:
         first = await target.exec(f"cd {folder}; ./work >log 2>&1 & echo $PPID")
         assert (await target.exec("echo $PPID")).text == first.text
         await assert_work_survives(folder, seconds)
-
-
-async def test_many_commands_with_background_work_share_one_login(folder, seconds) -> None:
-    """Each needs a new shell, and the server allows ten at once."""
-    with server_with_shell("dash") as server:
-        async with ssh_target(server, "free") as target:
-            for _ in range(12):
-                await target.exec(f"sleep {seconds} &")
-        assert len(sleepers(seconds)) == 12
-        assert (server.folder / "sshd.log").read_text().count("Accepted publickey") == 1

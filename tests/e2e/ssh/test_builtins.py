@@ -52,7 +52,6 @@ async def test_arguments_and_variables_arrive_unchanged(servers: Servers, folder
     assert (folder / "output").read_text(encoding="utf-8").split("|") == ["$1\n2", *values, ""]
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
 async def test_account_is_created_changed_and_removed_with_become(servers: Servers) -> None:
     server, user = servers.isolated(), BUILTINS["user"].module

@@ -83,8 +83,7 @@ def script_folder(bench: Workbench, form: str) -> Path | None:
     return file.parent
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "dash-shebang-ssh", "dash-shebang-local", "busybox-plugin-input-sudo")
+@pytest.mark.full_except("dash-shebang-ssh", "dash-shebang-local", "busybox-plugin-input-sudo")
 @pytest.mark.parametrize("way", ["ssh", "sudo", "local", "local sudo"])
 @pytest.mark.parametrize("form", FORMS)
 async def test_cancel_leaves_nothing(server, folder, form, way) -> None:
@@ -117,8 +116,7 @@ async def test_local_cancel_removes_the_file_of_a_killed_script(folder) -> None:
         assert not stored.exists()
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "dash-shebang-daemon", "busybox-plugin-input-daemon")
+@pytest.mark.full_except("dash-shebang-daemon", "busybox-plugin-input-daemon")
 @pytest.mark.parametrize("escape", ["daemon", "no mark"])
 @pytest.mark.parametrize("form", FORMS)
 async def test_lost_connection_leaves_nothing(server, folder, monkeypatch, form, escape):
@@ -139,8 +137,7 @@ async def test_lost_connection_leaves_nothing(server, folder, monkeypatch, form,
         await eventually(lambda: not (stored and stored.exists()))
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "dash-shebang", "bash-plugin-input")
+@pytest.mark.full_except("dash-shebang", "bash-plugin-input")
 @pytest.mark.parametrize("form", FORMS)
 async def test_cancel_waits_for_the_clean_up_of_a_script(server, folder, form) -> None:
     script = f"trap 'sleep 0.1; touch {folder}/clean; exit' TERM; sleep 1000 & echo ready; wait"
@@ -153,7 +150,7 @@ async def test_cancel_waits_for_the_clean_up_of_a_script(server, folder, form) -
     assert (folder / "clean").exists()
 
 
-@pytest.mark.tier("full", "bash", "busybox")
+@pytest.mark.full_for("bash", "busybox")
 async def test_daemons_of_finished_commands_survive_a_lost_connection(server, folder) -> None:
     seconds = unique_duration()
     try:
@@ -270,7 +267,7 @@ async def test_account_that_cannot_enter_the_home_starts_in_an_empty_folder(serv
             (os.unlink if empty.is_symlink() else os.rmdir)(empty)
 
 
-@pytest.mark.tier("full", "script", "shebang")
+@pytest.mark.full_for("script", "shebang")
 @pytest.mark.parametrize(
     "params",
     [

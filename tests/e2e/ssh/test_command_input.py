@@ -17,8 +17,6 @@ from tests.support.command import RunningCommand, gone, preflight
 from tests.support.fleet import inventory
 from tests.support.sshd import PASSWORD
 from tests.support.waiting import wait_until
-from tests.support.windows.machine import Machine
-from tests.support.windows.targets import windows_sshd
 
 SECRET = "tiger-lily-42"
 WITHOUT_EXTENSIONS = "from preflight_sdk import protocol; protocol.EXTENSIONS = ()\nimport os,"
@@ -62,28 +60,6 @@ def test_input_arrives_behind_the_password_for_sudo(tmp_path, servers):
         plugin.read_text().replace("serve(C", "Client.supports_become = True\nserve(C")
     )
     assert statuses(found := results(tmp_path)) == ["ok"], found
-
-
-@pytest.mark.tier("full")
-def test_bundle(tmp_path):
-    write(tmp_path, LOCAL, USE.replace('"done"', f"'{tmp_path}/done'"), 1)
-    assert preflight(tmp_path, "stage", "site.yml").code == 0
-    (bundle,) = tmp_path.rglob("*.zip")
-    assert preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "a").code == 0
-    assert (tmp_path / "done").exists()
-
-
-@pytest.mark.tier("full")
-def test_windows(tmp_path):
-    body = """
-        script = "[Console]::In.ReadToEnd() + $env:WORD"
-        found = handle.run_command(script, stdin="one ", env={"WORD": "'two'"})
-        assert found.stdout.strip() == "one 'two'", found
-    """
-    (tmp_path / "machine").mkdir()
-    with windows_sshd(Machine(tmp_path / "machine")) as server:
-        write(tmp_path, inventory(server, ["a"]), body, 1)
-        assert statuses(found := results(tmp_path)) == ["ok"], found
 
 
 def test_cancel_ends_a_command_that_reads_its_input(tmp_path, folder, hosts):

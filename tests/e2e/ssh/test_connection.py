@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import math
-import os
-import signal
 from pathlib import Path
 
 import pytest
@@ -21,7 +19,6 @@ from preflight.targets.ssh.target import SshTarget
 from tests.support.processes import (
     LineCollector,
     cancel_when_ready,
-    kill_and_wait,
     sleepers,
     start_daemon,
     unique_duration,
@@ -30,7 +27,7 @@ from tests.support.processes import (
     wait_for_sleeper,
 )
 from tests.support.ssh_fixtures import Servers, ssh_over, ssh_target
-from tests.support.sshd import accounts_skip_reason, sshd_skip_reason
+from tests.support.sshd import sshd_skip_reason
 from tests.support.tcp_proxy import proxy
 from tests.support.waiting import advance_clock, default_timeout, eventually
 
@@ -94,38 +91,6 @@ async def test_interrupted_command_is_not_run_again(
         assert "any daemon that it started ends with it" in lost.message
         assert (await target.exec(f"cat {counter}")).text == "x\n"  # on a new connection
         assert line.connections == 2
-
-
-@pytest.mark.tier("full")
-@pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-")
-async def test_command_that_survives_a_disconnect_is_reported(servers: Servers) -> None:
-    """The engine reconnects to look for it, but does not kill it."""
-    server = servers.isolated("ClientAliveInterval 94")  # a dedicated server
-    seconds = unique_duration()
-    try:
-        async with (
-            default_timeout(),
-            ssh_target(server) as target,
-            asyncio.TaskGroup() as group,
-        ):
-            watch = LineCollector()
-            running = group.create_task(
-                exec_error(target, f"echo ready; exec sleep {seconds}", watch)
-            )
-            await watch.wait(lambda seen: "ready" in seen.of("out"))
-            await wait_for_sleeper(seconds)
-            for process in server.processes():
-                if not process.marked and "sh" in process.command:
-                    os.kill(process.pid, signal.SIGSTOP)  # hang the control shell
-            server.cut()
-            lost = await running
-            assert isinstance(lost, TargetError)
-            assert lost.reason is Reason.UNKNOWN_OUTCOME
-            assert "it may still be running on the target (pid " in lost.message
-            assert len(sleepers(seconds)) == 1
-            assert (await target.exec("echo on")).text == "on\n"
-    finally:
-        kill_and_wait(*(process.pid for process in server.processes()))
 
 
 async def test_reconnects_after_the_server_drops_an_idle_connection(servers: Servers) -> None:

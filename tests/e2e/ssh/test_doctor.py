@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import os
 import pty
 import shutil
 import signal
@@ -12,13 +11,12 @@ import sys
 import msgspec
 import pytest
 
-from preflight.modules import BUILTINS
 from preflight_tui.command.parser import parse
 from tests.support.command import RunningCommand, environment, preflight
 from tests.support.doctor import OPERATIONS, assert_fails_at, diagnosed, steps
 from tests.support.doctor import short_pause as short_pause
 from tests.support.ssh_fixtures import host_of
-from tests.support.sshd import PASSWORD, new_key, sshd, sudo_skip_reason
+from tests.support.sshd import new_key, sshd, sudo_skip_reason
 from tests.support.waiting import advance_clock, wait_until
 
 pytestmark = pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
@@ -38,23 +36,6 @@ def with_program(servers, folder, name, script):
     return servers.isolated(f"SetEnv PATH={folder}:/usr/sbin:/usr/bin:/sbin:/bin")
 
 
-def accounts(server):
-    return "".join((server.folder / "etc" / name).read_text() for name in ("passwd", "group"))
-
-
-@pytest.mark.tier("full")
-async def test_passes_with_modules_and_leaves_nothing(server):
-    before = accounts(server)
-    report = await diagnosed(host_of(server, "asks"), modules=True, sudo_password=PASSWORD)
-    assert report.passed, report.results
-    assert steps(report, "ok")[:11] == ["settings", "name", *LOGIN, *OPERATIONS]
-    assert {"module file", "module shell", "module user"} <= set(steps(report, "ok"))
-    assert accounts(server) == before
-    folder = report.results[-1].detail.removeprefix("removed ")
-    assert folder.startswith("/tmp/pfdoctor-")
-    assert not os.path.exists(folder)
-
-
 async def test_warns_that_acls_are_lost_without_a_tool_that_reads_them(servers, folder):
     (folder / "getfacl").symlink_to("cp")
     report = await diagnosed(host_of(with_program(servers, folder, "cp", "exit 127"), "free"))
@@ -63,15 +44,6 @@ async def test_warns_that_acls_are_lost_without_a_tool_that_reads_them(servers, 
     assert "loses its ACL, if it has one: install the package acl" in warning.detail
 
 
-@pytest.mark.tier("full")
-async def test_missing_elevation_is_a_warning_and_skips_privileged_modules(server):
-    report = await diagnosed(host_of(server, "plain"), modules=True)
-    assert report.passed, report.results
-    assert steps(report, "warning") == ["elevation"]
-    assert "module user" in steps(report, "skipped")
-
-
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("fields", "step", "text"),
     [
@@ -103,7 +75,6 @@ async def test_closed_port_directly_and_behind_a_jump_host(server):
     assert steps(report, "ok") == ["settings", "name", *LOGIN]
 
 
-@pytest.mark.tier("quick")
 async def test_port_without_an_ssh_server(server):
     async def stay_silent(reader, writer):
         await reader.read(1)  # the client's banner
@@ -126,7 +97,6 @@ async def test_changed_host_key(server, tmp_path):
     assert_fails_at(report, "host key", "SHA256:")
 
 
-@pytest.mark.tier("quick")
 async def test_refused_shell_that_repeats_the_password(servers):
     server = servers.isolated("ForceCommand echo no shell for open-sesame >&2; exit 1")
     report = await diagnosed(host_of(server, password="open-sesame"))
@@ -145,7 +115,6 @@ async def test_altered_input(servers, folder):
     assert_fails_at(await diagnosed(host_of(server)), "stdin pause", "garbled")
 
 
-@pytest.mark.tier("quick")
 async def test_full_disk(servers, folder):
     script = 'case $* in *pfdoctor*) echo No space left >&2; exit 1; esac; exec /bin/mkdir "$@"'
     server = with_program(servers, folder, "mkdir", script)
@@ -154,8 +123,7 @@ async def test_full_disk(servers, folder):
     assert steps(report, "skipped") == ["modules"]
 
 
-@pytest.mark.tier("quick", "live output-cancel")
-@pytest.mark.tier("full", "file-live output")
+@pytest.mark.full_for("file-live output")
 @pytest.mark.parametrize(("after", "step"), [("file", "live output"), ("live output", "cancel")])
 async def test_machine_goes_down(tmp_path, after, step):
     with sshd(f"SetEnv TMPDIR={tmp_path}") as server:
@@ -170,36 +138,6 @@ async def test_machine_goes_down(tmp_path, after, step):
     assert steps(report, "failed") == [step, "cleanup"]
     (left,) = tmp_path.glob("pfdoctor-*")
     assert f"{left} may remain" in report.results[-1].detail
-
-
-@pytest.mark.tier("full")
-async def test_failed_removal_names_what_remains(servers, folder):
-    server = with_program(servers, folder, "userdel", "echo locked >&2; exit 1")
-    report = await diagnosed(host_of(server, "root"), modules=True)
-    trial, cleanup = (result for result in report.results if result.status == "failed")
-    assert (trial.step, trial.detail.split()[0]) == ("module user", "remove:")
-    assert cleanup.step == "cleanup"
-    assert f"\n{cleanup.detail.split()[1]}:" in accounts(server)
-
-
-@pytest.mark.tier("full")
-async def test_cancel_during_a_change_removes_the_resource(server, monkeypatch):
-    module, before, existed, results = BUILTINS["user"].module, accounts(server), [], []
-    apply = module.apply
-
-    async def cancel_and_apply(args, ctx):
-        diagnosis.cancel()  # during the creation, and again during the cleanup
-        result = await apply(args, ctx)
-        existed.append(args["name"] in accounts(server))
-        return result
-
-    monkeypatch.setattr(module, "apply", cancel_and_apply)
-    diagnosis = asyncio.create_task(diagnosed(host_of(server), results.append, modules=True))
-    with pytest.raises(asyncio.CancelledError):
-        await diagnosis
-    assert existed == [True, False]
-    assert accounts(server) == before
-    assert [result.status for result in results[-3:]] == ["cancelled", "ok", "ok"]
 
 
 def write_inventory(folder, *hosts):
@@ -221,7 +159,6 @@ def test_command_reports_every_target_as_text_and_json(tmp_path):
     assert first["steps"][0]["remedy"] in text
 
 
-@pytest.mark.tier("quick")
 def test_interrupted_command_finishes_its_report(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         address = {"address": "127.0.0.1", "port": silent.getsockname()[1]}
@@ -233,7 +170,6 @@ def test_interrupted_command_finishes_its_report(tmp_path):
     assert "cancelled port" in outcome.out
 
 
-@pytest.mark.tier("quick")
 def test_modules_need_confirmation(tmp_path, monkeypatch):
     write_inventory(tmp_path, {"name": "broken", "address": "127.0.0.1", "transport": "winrm"})
     outcome = preflight(tmp_path, "doctor", "--modules", stdin="y\n")

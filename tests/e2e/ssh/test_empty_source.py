@@ -12,7 +12,7 @@ from tests.support.sshd import accounts_skip_reason
 pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-")
 
 
-@pytest.mark.tier("full", "ssh-archive-src-empty.zip-1", "ssh-sync-src-empty-1")
+@pytest.mark.full_for("ssh-archive-src-empty.zip-1", "ssh-sync-src-empty-1")
 @pytest.mark.parametrize(
     ("transport", "module", "param", "source", "code"),
     [

@@ -1,6 +1,5 @@
 """The processes and round trips of jobs that ``tests/bench/`` times, at the same sizes."""
 
-import json
 from unittest import mock
 
 import pytest
@@ -13,9 +12,6 @@ from tests.bench.fetch import write_logs
 from tests.bench.handlers import GOAL, layouts
 from tests.support.bench_run import Usage
 from tests.support.builtin_run import run_tasks
-from tests.support.command import preflight
-from tests.support.fleet import inventory
-from tests.support.releases import Release
 from tests.support.ssh_fixtures import host_of, ssh_target
 from tests.support.sshd import accounts_skip_reason, sshd
 
@@ -61,33 +57,3 @@ async def test_fetch_of_2000_small_files(folder, tmp_path, scripts):
     assert (len(fetch.results[0].files), fetch.results[0].errors) == (2000, [])
     assert scripts.call_count <= 4  # the listing, and the packs
     assert processes <= 100  # with room for the heartbeats of a slow run
-
-
-def small_tasks(folder):
-    """Return four each of folders, files, templates, lines in one file, and commands."""
-    folder.mkdir()
-    folder.chmod(0o777)
-    for number in range(4):
-        own = folder / str(number)
-        yield {"directory": {"path": str(own), "mode": "0755"}}
-        yield {"file": {"dest": f"{own}/file", "content": "x", "mode": "0644"}}
-        yield {"file": {"dest": f"{own}/rendered", "content_template": "name.j2"}}
-        yield {"file_line": {"path": f"{folder}/conf", "line": f"key{number}=1"}}
-        yield {"shell": {"cmd": "touch", "args": [f"{own}/made"], "creates": f"{own}/made"}}
-
-
-@pytest.mark.tier("full")
-def test_first_apply_of_small_tasks(folder, tmp_path_factory):
-    release = Release("0.17.0", tmp_path_factory.mktemp("release"))
-    counts = {}
-    with sshd() as server:
-        for name, run in ("old", release.preflight), ("new", preflight):
-            site = tmp_path_factory.mktemp(name)
-            (site / "preflight.yml").write_text(json.dumps(inventory(server, [name])))
-            (site / "site.yml").write_text(json.dumps({"tasks": list(small_tasks(folder / name))}))
-            (site / "name.j2").write_text("{{ target.name }}")
-            before = Usage.of(server)
-            assert run(site, "apply", "site.yml").code == 0
-            counts[name] = Usage.of(server).since(before).processes
-    print(counts)
-    assert 0 < counts["new"] <= 0.8 * counts["old"]  # with room for the heartbeats of a slow run

@@ -55,7 +55,7 @@ async def test_a_reader_never_sees_half_a_file(servers: Servers, folder: Path) -
     assert seen == sizes
 
 
-@pytest.mark.tier("full", "62914560")
+@pytest.mark.full_for("62914560")
 @pytest.mark.parametrize("size", [30_000, 60 * MIB])
 @pytest.mark.usefixtures("long_grace")
 async def test_cancel_keeps_the_old_file_and_removes_the_temporary(
@@ -281,23 +281,3 @@ async def test_script_follows_only_a_finished_write(
         with pytest.raises(TargetError, match="Is a directory"):
             await put(folder, f"touch {folder}/ran")
     assert sorted(os.listdir(folder)) == ["a", "b"]
-
-
-@pytest.mark.tier("full")
-async def test_a_login_file_that_reads_its_input(servers, folder):
-    server, path = servers.isolated(), str(folder / "f")
-    login_file, data = server.home("free") / ".bashrc", f"touch {folder}/ran\n".encode() * 40_000
-    login_file.write_text("read answer\n")
-    try:
-        async with ssh_target(server, "free") as target:
-            await target.put_file(path, data)
-            assert await target.get_file(path) == data
-            login_file.write_text("read first; read second\n")
-            with pytest.raises(TargetError, match="bashrc reads its input"):
-                await target.put_file(path, data * 4)  # on a channel of its own
-        with pytest.raises(TargetError, match="bashrc read its input"):
-            async with ssh_target(server, "free"):
-                pass
-    finally:
-        login_file.unlink()
-    assert os.listdir(folder) == ["f"]

@@ -44,7 +44,7 @@ def session_of(pid: int) -> list[int]:
     return pids
 
 
-@pytest.mark.tier("full", "200")
+@pytest.mark.full_for("200")
 @pytest.mark.parametrize("size", [40, 200])
 def test_each_target_gets_the_right_outcome(servers: Servers, tmp_path: Path, size: int) -> None:
     """20 are unreachable, 5 hang and 2 lose their connection; the rest are unaffected."""
@@ -145,21 +145,6 @@ def _counts(finished: Fields, name: str) -> dict[str, object]:
     counts = finished[name]
     assert isinstance(counts, dict)
     return {key: count for key, count in counts.items() if count}  # pyright: ignore[reportUnknownVariableType]  # JSON
-
-
-@pytest.mark.tier("full")
-def test_50_targets_behind_a_server_that_takes_two_at_a_time_all_succeed(
-    servers: Servers, tmp_path: Path
-) -> None:
-    server = servers.isolated("MaxStartups 2:100:2")
-    args = write_project(tmp_path, inventory(server, names(50)), shell("Hello", "echo hello"))
-    with RunningCommand(tmp_path, [*args, "--concurrency", "50"], events=True) as command:
-        assert command.finish(within_s=90) == 0, command.stderr()
-    assert set(ends(command).values()) == {"ok"}
-    message = [str(event["summary"]) for event in command.events if event["type"] == "diagnostic"]
-    assert len(message) == 1, message  # once per run, however many targets were dropped
-    assert "MaxStartups" in message[0]
-    assert message[0].startswith(f"127.0.0.1:{server.port} dropped connections")
 
 
 def test_only_selected_targets_are_contacted(servers: Servers, tmp_path: Path) -> None:

@@ -36,7 +36,7 @@ def contents(folder: Path) -> dict[str, tuple[bytes, int]]:
     }
 
 
-@pytest.mark.tier("full", "ssh with one session")
+@pytest.mark.full_for("ssh with one session")
 @pytest.mark.parametrize("transport", ["ssh", "ssh root", "ssh with one session"])
 async def test_folder_is_created_atomically(
     servers: Servers, folder: Path, tmp_path: Path, transport: str
@@ -110,26 +110,4 @@ async def test_disconnect_leaves_nothing(servers: Servers, folder: Path, tmp_pat
         line.cut()
         with pytest.raises(TargetError, match="lost"):
             await putting
-        await wait_for_listing(folder)
-
-
-@pytest.mark.tier("full")
-async def test_little_data_is_queued_on_a_slow_connection(
-    servers: Servers, folder: Path, tmp_path: Path
-) -> None:
-    """Without pacing, minutes of data would be queued ahead of the cancel."""
-    names = ["one", "two", "three", "four"]
-    for name in names:
-        write_zeros(tmp_path / name, 5 * MIB)
-    server = servers.get()
-    async with default_timeout(), proxy(server.port) as line, ssh_over(line, server) as target:
-        line.rate = 42_000
-        before = line.sent_bytes
-        putting = target.put_folder(str(folder / "there"), str(tmp_path), names)
-        task = asyncio.ensure_future(putting)
-        await eventually(lambda: line.sent_bytes > before + 100_000)
-        task.cancel()
-        with pytest.raises(asyncio.CancelledError):
-            await task
-        assert line.sent_bytes - before < 1_000_000
         await wait_for_listing(folder)

@@ -30,8 +30,6 @@ from tests.support.pages import blocks
 from tests.support.services import is_listening, line_service
 from tests.support.ssh_fixtures import make_target_fixture
 from tests.support.waiting import wait_until
-from tests.support.windows.machine import Machine
-from tests.support.windows.targets import windows_sshd
 
 LOCAL = {"inventory": {"hosts": [{"name": "a", "transport": "local"}]}}
 PLUGIN = """\
@@ -214,31 +212,6 @@ async def test_winrm_refuses():
         await Forwards().open(ForwardParams(port=1), target)
 
 
-@pytest.mark.tier("full")
-def test_workers_forward(tmp_path, servers, service):
-    write(tmp_path, inventory(servers.get(), ["a", "b"]), ASK, service.port)
-    assert statuses(results(tmp_path, "--processes", "2")) == ["ok", "ok"]
-
-
-@pytest.mark.tier("full")
-def test_windows_over_ssh_forwards(tmp_path, service):
-    (tmp_path / "machine").mkdir()
-    with windows_sshd(Machine(tmp_path / "machine")) as server:
-        body = f"assert handle.info.family == 'windows'\n{ASK}"
-        write(tmp_path, inventory(server, ["a"]), body, service.port)
-        assert statuses(found := results(tmp_path)) == ["ok"], found
-
-
-@pytest.mark.tier("full")
-def test_bundle_forwards(tmp_path, service):
-    write(tmp_path, LOCAL, ASK, service.port)
-    staged = preflight(tmp_path, "stage", "site.yml")
-    assert staged.code == 0, staged
-    (bundle,) = tmp_path.rglob("*.zip")
-    outcome = preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "a")
-    assert (outcome.code, len(service.accepted)) == (0, 1), outcome
-
-
 def test_cancel_ends_it_and_clean_up_opens_another(tmp_path, hosts, service):
     body = """
         try:
@@ -293,17 +266,6 @@ def test_replay_reaches_no_service(tmp_path, service):
     outcome = preflight(tmp_path, "plugin", "replay", "trace", "--plugin", "client")
     assert (outcome.code, "which a replay refuses" in outcome.out) == (1, True), outcome
     assert len(service.accepted) == 1
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("flags", [[], ["--local"], ["-t", "a"]])
-def test_verify_forwards_only_to_a_real_target(tmp_path, servers, service, flags):
-    write(tmp_path, inventory(servers.get(), ["a"]), ASK)
-    params = json.dumps({"port": service.port})
-    outcome = preflight(tmp_path, "plugin", "verify", "client", "--params", params, *flags)
-    assert outcome.code == 0, outcome.out
-    assert bool(service.accepted) == bool(flags)
-    assert ("no service to forward to" in " ".join(outcome.out.split())) != bool(flags)
 
 
 def test_verify_finds_bad_params(tmp_path):

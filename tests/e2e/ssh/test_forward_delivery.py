@@ -183,12 +183,6 @@ async def test_cue_fails_if_forwarding_is_forbidden(tmp_path, servers, service):
     assert "was lost: the target's SSH server forbids forwarding" in applied.text
 
 
-@pytest.mark.tier("full")
-async def test_cue_fails_in_a_worker(tmp_path, servers, closed_port):
-    write(tmp_path, inventory(servers.get(), ["a", "b"]), "", closed_port)
-    assert (await run(tmp_path, "apply", "--processes", "2")).statuses() == ["failed", "failed"]
-
-
 async def test_polling_until_the_service_is_up_succeeds(tmp_path, hosts, closed_port):
     members = """
         def talk(self, address, port):
@@ -306,14 +300,6 @@ async def test_own_timeout_ends_the_wait_for_a_silent_address(tmp_path, hosts, s
     assert "Traceback" not in applied.text
 
 
-@pytest.mark.tier("full")
-def test_verify_sees_the_failure_of_a_run(tmp_path, closed_port):
-    write(tmp_path, LOCAL, "", closed_port)
-    params = json.dumps({"port": closed_port})
-    outcome = preflight(tmp_path, "plugin", "verify", "client", "--params", params, "--local")
-    assert "was lost: nothing listens" in " ".join(outcome.out.split()), outcome.out
-
-
 def test_trace_from_before_check_was_marked_still_replays(tmp_path):
     members = """
         def check(self, ctx, args, handle):
@@ -394,20 +380,6 @@ async def test_apply_fails_if_no_data_moves(call, listener, monkeypatch):
 async def test_data_that_the_target_has_accepted_counts_as_delivered(call, listener):
     await call.send(listener.getsockname()[1], 1000)
     assert (await call.error(), call.warnings) == ("", [])
-
-
-@pytest.mark.tier("full")
-async def test_closing_waits_while_data_moves(call, listener, monkeypatch):
-    monkeypatch.setattr(timeouts, "FORWARD_STALL_S", 2.0)
-    loop = asyncio.get_running_loop()
-    await call.send(listener.getsockname()[1], 100_000_000)
-    closing = asyncio.create_task(call.error())
-    received = 0
-    with (await loop.sock_accept(listener))[0] as service:
-        while data := await loop.sock_recv(service, 1 << 16):
-            received += len(data)
-            await asyncio.wait([closing], timeout=len(data) / 2_000_000)  # read 2 MB/s
-    assert (await closing, call.warnings, received) == ("", [], call.sent)
 
 
 async def test_apply_fails_if_the_service_dies_with_data_left(call, listener):

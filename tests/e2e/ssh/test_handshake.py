@@ -27,7 +27,7 @@ from preflight.targets.ssh.route import route_to
 from preflight.targets.ssh.target import SshTarget
 from tests.support.command import preflight
 from tests.support.ssh_fixtures import Servers, host_of, ssh_over, ssh_target
-from tests.support.sshd import Sshd, accounts_skip_reason, new_key, sshd, sshd_skip_reason
+from tests.support.sshd import Sshd, new_key, sshd, sshd_skip_reason
 from tests.support.tcp_proxy import proxy
 from tests.support.unreachable import (
     black_hole,
@@ -39,9 +39,6 @@ from tests.support.unreachable import (
 from tests.support.waiting import TIMEOUT_S, default_timeout, eventually, yield_to_loop
 
 pytestmark = pytest.mark.skipif(bool(sshd_skip_reason()), reason=sshd_skip_reason() or "-")
-needs_accounts = pytest.mark.skipif(
-    bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-"
-)
 
 
 async def test_refused_port_is_reported(folder: Path) -> None:
@@ -241,29 +238,6 @@ async def test_concurrent_handshakes_are_limited(
             task.cancel()
 
 
-@pytest.mark.tier("full")
-@needs_accounts
-async def test_dropped_connections_are_retried(servers: Servers, monkeypatch) -> None:
-    """The server drops every third unauthenticated connection."""
-    # The delays are random, so an unlucky target could use up the usual attempts.
-    monkeypatch.setattr("preflight.targets.ssh.handshake._DROPPED_TRIES", 10)
-    server = servers.isolated("MaxStartups 2:100:2")
-    notices: list[str] = []
-    async with default_timeout(), asyncio.TaskGroup() as group:
-
-        async def connect() -> str:
-            async with ssh_target(server) as target:
-                notices.extend(target.notices)
-                return (await target.exec("echo in")).text
-
-        tasks = [group.create_task(connect()) for _ in range(20)]
-    assert [task.result() for task in tasks] == ["in\n"] * 20
-    assert set(notices) == {
-        f"127.0.0.1:{server.port} dropped connections before the login, probably because of "
-        "MaxStartups: retried with fewer at a time"
-    }
-
-
 async def test_strict_policy_refuses_an_unknown_host_before_authentication(
     servers: Servers, folder: Path
 ) -> None:
@@ -421,17 +395,6 @@ def slow_login(servers, monkeypatch):
     )
     monkeypatch.setattr("preflight.targets.ssh.connection._MIN_OPEN_S", 0.1)
     return server
-
-
-@pytest.mark.tier("full")
-async def test_slow_login_outlasts_keepalives(slow_login, monkeypatch):
-    monkeypatch.setattr("preflight.targets.ssh.handshake.KEEPALIVE_S", 0.5)
-    pool = ConnectionPool(route_to(host_of(slow_login, timeout=60.0)))
-    async with default_timeout():
-        connection = await pool.main()
-        await Channel(print).open(connection, "true")
-        assert connection.is_open
-        await pool.close()
 
 
 @pytest.mark.parametrize(

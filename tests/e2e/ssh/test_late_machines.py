@@ -14,8 +14,6 @@ from tests.support.command import RunningCommand
 from tests.support.team import QUICK_RETRIES, Team
 from tests.support.waiting import wait_until
 
-pytestmark = pytest.mark.tier("ci")
-
 WAIT = "apply", "site.yml", "--wait-for-targets", "5m"
 WAVES = "--waves", "1,rest", "--soak", "0"
 
@@ -79,8 +77,8 @@ def outdate_run(team):
     return ana
 
 
-@pytest.mark.tier("full", way_out="retry")
-@pytest.mark.tier("full", way_out="flag")
+@pytest.mark.full_for(way_out="retry")
+@pytest.mark.full_for(way_out="flag")
 @pytest.mark.parametrize("way_out", ["advice", "retry", "flag"])
 def test_retry_of_an_outdated_run_is_refused_until_the_pull(team, way_out):
     ana = outdate_run(team)
@@ -105,9 +103,8 @@ def test_later_apply_that_the_run_has_seen_is_recorded_for_status(team):
     assert (seen.last_change.user, seen.newer_commit.user) == ("bob", "bob")
 
 
-@pytest.mark.parametrize(
-    "flags", [(), pytest.param(("--processes", "2"), marks=pytest.mark.tier("full"))], ids=str
-)
+@pytest.mark.full_for(flags=("--processes", "2"))
+@pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=str)
 def test_edit_during_the_wait_for_a_lock_is_not_delivered(team, flags):
     ana, bob, hold = team.clone("ana"), team.clone("bob"), team.folder / "hold-early"
     hold.touch()
@@ -178,9 +175,9 @@ def sync_build(team, clone, *, before=(), **params):
     use_tasks(clone, *before, {"sync": {"src": "dist", "dest": dest, **params}})
 
 
-@pytest.mark.tier("full", edit="new file")
-@pytest.mark.tier("full", edit="without Git")
-@pytest.mark.tier("full", edit="named by a fact")
+@pytest.mark.full_for(edit="new file")
+@pytest.mark.full_for(edit="without Git")
+@pytest.mark.full_for(edit="named by a fact")
 @pytest.mark.parametrize("edit", ["ignored by Git", "new file", "without Git", "named by a fact"])
 def test_late_machine_does_not_get_a_draft_that_git_does_not_track(team, edit):
     ana = team.clone("ana")
@@ -217,7 +214,8 @@ def test_edits_of_what_the_late_machine_does_not_get_stop_nothing(team):
     assert (team.folder / "site-late/index.html").read_text() == "release"
 
 
-@pytest.mark.parametrize("has_draft", [False, pytest.param(True, marks=pytest.mark.tier("full"))])
+@pytest.mark.full_for(has_draft=True)
+@pytest.mark.parametrize("has_draft", [False, True])
 def test_what_the_run_builds_itself_is_no_edit(team, has_draft):
     ana = team.clone("ana")
     config = json.loads((ana / "preflight.yml").read_text())
@@ -232,9 +230,9 @@ def test_what_the_run_builds_itself_is_no_edit(team, has_draft):
     assert (team.folder / "site-late/new").exists() != has_draft
 
 
-@pytest.mark.tier("full", other="ana")
-@pytest.mark.tier("full", applied="all.yml")
-@pytest.mark.tier("full", applied="other.yml")
+@pytest.mark.full_for(other="ana")
+@pytest.mark.full_for(applied="all.yml")
+@pytest.mark.full_for(applied="other.yml")
 @pytest.mark.parametrize(
     ("other", "applied"),
     [("bob", "notice.yml"), ("ana", "notice.yml"), ("bob", "all.yml"), ("bob", "other.yml")],
@@ -255,7 +253,7 @@ def test_apply_that_shares_a_playbook_file_withdraws_a_notice(team, other, appli
     assert team.page("late") == ("2" if applied == "other.yml" else "")
 
 
-@pytest.mark.tier("full", count=30)
+@pytest.mark.full_for(count=30)
 @pytest.mark.parametrize("count", [5, 30])
 def test_machines_that_come_on_one_by_one_cost_two_logins_each(servers, folder, count):
     with Team(folder, servers.isolated(), [f"pc{number}" for number in range(count)]) as team:
@@ -271,7 +269,7 @@ def test_machines_that_come_on_one_by_one_cost_two_logins_each(servers, folder, 
         assert count <= sum(map(team.logins, team.names)) <= 2 * count
 
 
-@pytest.mark.tier("full", is_rebooted=True)
+@pytest.mark.full_for(is_rebooted=True)
 @pytest.mark.parametrize("is_rebooted", [False, True])
 def test_open_login_notices_a_later_apply(servers, folder, is_rebooted):
     with Team(folder, servers.isolated(), ["early", "second", "late"]) as team:

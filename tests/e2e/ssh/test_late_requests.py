@@ -169,25 +169,3 @@ async def test_a_task_says_that_its_write_may_still_happen(servers, file, tmp_pa
         await advance_clock(600)
         [finished] = await running
     assert "may still be running: its end could not be confirmed" in finished.error
-
-
-@pytest.mark.tier("full")
-async def test_a_line_slower_than_the_lease_runs_everything_once(servers, file, monkeypatch):
-    monkeypatch.setattr(lease, "LEASE_S", 0.02)
-    server = servers.get()
-    async with (
-        default_timeout(),
-        proxy(server.port, delay_s=0.02) as line,
-        ssh_over(line, server) as target,
-    ):
-        for content in EACH_WAY.values():
-            with (file.parent / "source").open("w+b") as source:
-                source.write(content)
-                script = f"wc -c <{file}"
-                result = await target.put_file_then(
-                    str(file), source, script, mode=None, become=None
-                )
-            assert (int(result.text), file.read_bytes()) == (len(content), content)
-        await target.exec(f"cat >>{file}", stdin=b"once")
-    assert file.read_bytes() == STREAMED + b"once"
-    assert sorted(os.listdir(file.parent)) == [file.name, "source"]

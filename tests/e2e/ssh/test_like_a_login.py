@@ -104,8 +104,7 @@ def settings_in(file: Path) -> set[str]:
     return {line for line in file.read_text().splitlines() if line.split("=")[0] not in ignored}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "dash-ssh-", "dash-local-plain", "busybox-ssh-plain", "bash-ssh-root")
+@pytest.mark.full_except("dash-ssh-", "dash-local-plain", "busybox-ssh-plain", "bash-ssh-root")
 @pytest.mark.parametrize(
     ("transport", "user"),
     [("ssh", ""), ("ssh", "root"), ("ssh", "plain"), ("local", ""), ("local", "plain")],

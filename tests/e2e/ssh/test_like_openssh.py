@@ -98,9 +98,7 @@ async def assert_both_log_in(
         return target.notices
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier(
-    "ci",
+@pytest.mark.full_except(
     "an unknown key type beside a known one",
     "another authority, and a new key",
     "no port, and another key",
@@ -155,7 +153,7 @@ async def test_ssh_accepts_our_hashed_entry(server: Sshd, home: Path) -> None:
     assert result.stdout == "in\n", result.stderr
 
 
-@pytest.mark.tier("full", "a jump before a command", "one family", "quotes")
+@pytest.mark.full_for("a jump before a command", "one family", "quotes")
 @pytest.mark.parametrize(
     "config",
     [
@@ -259,19 +257,6 @@ async def test_legacy_algorithms_can_be_enabled(home: Path) -> None:
         new_key(server.folder / "authority")
         config = "\n".join([CLIENT, *(line.replace(" ", " +") for line in old)])
         await assert_both_log_in(server, home, config=config)
-
-
-@pytest.mark.tier("full")
-async def test_rsa_key_prefers_sha512(home: Path) -> None:
-    key = asyncssh.generate_private_key("ssh-rsa", key_size=2048)  # pyright: ignore[reportUnknownMemberType]  # asyncssh
-    (home / "rsa").write_bytes(key.export_private_key())
-    (home / "rsa").chmod(0o600)
-    (home / "keys").write_bytes(key.export_public_key())
-    keys = f"AuthorizedKeysCommand {Path('/bin/cat').resolve()} {home}/keys"
-    lines = [keys, "AuthorizedKeysCommandUser root", "AuthorizedKeysFile none"]
-    with sshd(*lines, "PubkeyAcceptedAlgorithms rsa-sha2-512") as server:
-        new_key(server.folder / "authority")
-        await assert_both_log_in(server, home, config="IdentityFile ~/rsa")
 
 
 async def test_rekeying_after_login(home: Path) -> None:

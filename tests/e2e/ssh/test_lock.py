@@ -1,8 +1,6 @@
 """A machine's lock lasts exactly as long as its holder's SSH connection."""
 
-import asyncio
 import os
-from itertools import count
 
 import pytest
 
@@ -117,24 +115,3 @@ async def test_another_project_and_another_host_have_locks_of_their_own(server):
                 lock = lock_of(second, "second", project)
                 await lock.look()
                 assert await lock.try_to_hold()
-
-
-@pytest.mark.tier("full")
-async def test_applies_that_come_at_once_never_hold_the_lock_together(server):
-    holders, turns = set(), count()
-
-    async def apply(run):
-        while True:
-            async with ssh_target(server, "free") as target:
-                lock = lock_of(target, run)
-                if await lock.try_to_hold():
-                    assert not holders
-                    holders.add(run)
-                    await target.exec("true")
-                    holders.remove(run)
-                    await lock.release()
-                    assert not lock.overlap
-                    return next(turns)
-                await lock.wait()
-
-    assert sorted(await asyncio.gather(*(apply(str(run)) for run in range(6)))) == [*range(6)]

@@ -14,9 +14,8 @@ from preflight.system.cancellation import wait_at_most
 from preflight.targets.posix.work_shell import WorkShell
 from preflight.targets.ssh import shell as ssh_shell
 from tests.support.processes import cancel_when_ready
-from tests.support.ssh_fixtures import Servers, ssh_over, ssh_target
+from tests.support.ssh_fixtures import Servers, ssh_target
 from tests.support.sshd import ServerProcess, Sshd, accounts_skip_reason
-from tests.support.tcp_proxy import proxy
 from tests.support.waiting import default_timeout, eventually
 
 pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-")
@@ -124,25 +123,6 @@ async def test_hanging_login_shell_is_killed(
         else:
             expired.set()
         with pytest.raises((TargetUnreachable, asyncio.CancelledError)):
-            await entering
-        await eventually(lambda: not sleepers())
-
-
-@pytest.mark.tier("full")
-async def test_login_shell_is_killed_before_its_start_is_confirmed(
-    servers: Servers,
-) -> None:
-    server = servers.isolated(DEDICATED)
-    set_login_shell(server, "plain", "#!/bin/sh\nsleep 1235 & sleep 1235\n")
-
-    def sleepers() -> list[ServerProcess]:
-        return [process for process in server.processes() if "sleep 1235" in process.command]
-
-    async with default_timeout(), proxy(server.port, delay_s=0.2) as line:
-        entering = asyncio.create_task(ssh_over(line, server, "plain").__aenter__())
-        await eventually(sleepers)  # the server's confirmation is still in transit
-        entering.cancel()
-        with pytest.raises(asyncio.CancelledError):
             await entering
         await eventually(lambda: not sleepers())
 

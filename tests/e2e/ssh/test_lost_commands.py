@@ -31,7 +31,7 @@ def hang_control_shell(server):
             os.kill(process.pid, signal.SIGSTOP)
 
 
-@pytest.mark.tier("full", keys={})
+@pytest.mark.full_for(keys={})
 @pytest.mark.parametrize(
     ("keys", "flags"),
     [({}, []), ({"for_each": [1], "become": {"user": "root"}}, ["--processes", "2"])],

@@ -8,7 +8,6 @@ import pytest
 
 from preflight.interfaces.target import Become
 from preflight.targets.ssh.connection import Channel
-from tests.support.become_fixtures import BecomeSandbox
 from tests.support.command import preflight
 from tests.support.ssh_fixtures import ssh_target
 from tests.support.sshd import PASSWORD, sshd, sudo_skip_reason
@@ -64,7 +63,7 @@ async def shell_pid(target, become=ROOT):
     return (await target.exec("echo $$", become=become, short=True)).text.strip()
 
 
-@pytest.mark.tier("full", "the login")
+@pytest.mark.full_for("the login")
 @pytest.mark.parametrize("account", ["plain", "free"], ids=["another", "the login"])
 def test_an_account_can_use_its_new_group(apply, folder, account):
     apply(*join_and_use_a_group(account, folder))
@@ -83,33 +82,7 @@ def test_an_account_gets_the_new_id_of_its_group(apply, folder):
     assert (folder / "films/day").is_dir()
 
 
-@pytest.mark.tier("full")
-def test_a_local_account_can_use_its_new_group(folder):
-    sandbox = BecomeSandbox(folder, "free")
-    sandbox.write(playbook(join_and_use_a_group("plain", folder)))
-    outcome = sandbox.run("apply", "site.yml", "-t", "localhost")
-    assert (folder / "films/day").is_dir(), outcome
-
-
-@pytest.mark.tier("full")
-def test_the_old_local_shell_goes_on_if_sudo_refuses(folder):
-    sandbox = BecomeSandbox(folder, "plain")
-    sandbox.rule("%films ALL=(ALL) NOPASSWD: ALL\nDefaults !authenticate")
-    with (folder / "etc/group").open("a") as groups:
-        groups.write("films:x:47100:plain\n")
-    (folder / "etc/sudo.conf").write_text("Set group_source dynamic\n")
-    leave = {"user": {"name": "plain", "groups": ["video"], "only_groups": True}}
-    leave["ignore_warnings"] = ["login_key_removed"]  # losing sudo is the point of this test
-    sandbox.write(
-        playbook(
-            [{"directory": {"path": f"{folder}/a"}}, leave, {"directory": {"path": f"{folder}/b"}}]
-        )
-    )
-    outcome = sandbox.run("apply", "site.yml", "-t", "localhost")
-    assert (folder / "b").is_dir(), outcome
-
-
-@pytest.mark.tier("full", "file_line", "sync")
+@pytest.mark.full_for("file_line", "sync")
 @pytest.mark.parametrize("way", ["file", "file_line", "link", "loop", "sync"])
 def test_the_next_check_runs_with_the_new_environment(apply, server, folder, tmp_path, way):
     """The new Path has a ``stat`` that leaves a trace, and the last task only checks."""

@@ -143,7 +143,6 @@ async def test_hanging_check_that_nobody_needs_is_stopped(
     assert [task.status for task in finished] == ["changed", "changed", "ok"]
 
 
-@pytest.mark.tier("quick", "read_only-single")
 @pytest.mark.parametrize("loop", [{}, {"for_each": [1]}], ids=["single", "loop"])
 @pytest.mark.parametrize("kind", ["read_only", "unless", "changed_when", "timeout"])
 async def test_on_change_task_that_ends_ok_discards_the_answer(
@@ -163,7 +162,6 @@ async def test_on_change_task_that_ends_ok_discards_the_answer(
     assert [task.status for task in finished] == ["changed", "ok", "ok"]
 
 
-@pytest.mark.tier("quick")
 async def test_failure_discards_the_answer(servers, folder, scripts):
     failing = run(
         f"mkdir {folder}/room; false", on_change=["0"], read_only=True, ignore_errors=True
@@ -182,7 +180,6 @@ async def test_checks_travel_with_a_command_that_ends_ok(servers, folder, script
     assert ([task.status for task in finished], scripts.call_count) == (["ok", "ok"], 1)
 
 
-@pytest.mark.tier("quick")
 async def test_skipped_barrier_discards_the_answer(servers, folder, scripts):
     """The answer is for a task that is skipped, and the one behind the barrier asks the same."""
     seed = {"shell": {"cmd": "false", "creates": f"{folder}/database"}}

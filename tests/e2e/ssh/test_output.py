@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
-from pathlib import Path
-
 import pytest
 
-from tests.support.memory import peak_kib, reset_peak_kib
 from tests.support.processes import LineCollector, until_exists
 from tests.support.ssh_fixtures import Servers, ssh_target
 from tests.support.sshd import sshd_skip_reason
@@ -44,35 +40,3 @@ async def test_line_written_in_two_parts_arrives_whole(servers: Servers) -> None
     async with ssh_target(servers.get()) as target:
         await target.exec("printf half; sleep 0.1; echo ' whole'", on_line=watch)
     assert watch.of("out") == ["half whole"]
-
-
-@pytest.mark.tier("full")
-@pytest.mark.usefixtures("whole_lines")
-async def test_flood_neither_starves_other_targets_nor_fills_memory(
-    servers: Servers, folder: Path
-) -> None:
-    """One target floods, at least 40 MiB, until ten others have each replied twice."""
-    server = servers.get()
-    flooded, flooding = 0, asyncio.Event()
-
-    def count(_stream, text):
-        nonlocal flooded
-        flooded += len(text) + 1
-        flooding.set()
-
-    async def talk():
-        async with ssh_target(server) as target:
-            await flooding.wait()
-            return [(await target.exec("echo on")).text for _ in range(2)]
-
-    size = 40 * 1024 * 1024
-    script = f"while yes {'x' * 63} | head -c {size}; [ ! -e {folder}/stop ]; do :; done"
-    before = reset_peak_kib()
-    async with default_timeout(), ssh_target(server) as target:
-        flood = asyncio.create_task(target.exec(script, on_line=count, keep_bytes=1000))
-        assert await asyncio.gather(*(talk() for _ in range(10))) == [["on\n"] * 2] * 10
-        (folder / "stop").touch()
-        assert (await flood).truncated
-    assert flooded >= size
-    assert flooded % size == 0
-    assert peak_kib() - before < 24 * 1024

@@ -40,7 +40,7 @@ def release(tmp_path_factory):
     return Release("0.18.0", root), root
 
 
-@pytest.mark.tier("full", "merge", "halt", "halt-of_0_18", "bundle", "cost")
+@pytest.mark.full_for("merge", "halt", "halt-of_0_18", "bundle", "cost")
 @pytest.mark.parametrize(
     "name", ["upgrade", "lock", "merge", "halt", "halt-of_0_18", "bundle", "cost"]
 )

@@ -156,7 +156,7 @@ async def test_a_plugin_tells_a_lost_connection_and_waits_for_its_return(servers
     assert (answer, len(refused)) == (["lost", "lost", "NotFound"], 2)
 
 
-@pytest.mark.tier("full", "local")
+@pytest.mark.full_for("local")
 @pytest.mark.parametrize("transport", ["ssh", "local"])
 def test_env_and_stdin_are_in_no_record_trace_or_process_list(servers, folder, tmp_path, transport):
     word = "tok-9f3Kq7ZpW2xv"

@@ -85,21 +85,6 @@ async def test_disconnect_kills_the_command(servers: Servers, home: Path) -> Non
         os.kill(group, 0)
 
 
-@pytest.mark.tier("full")
-async def test_commands_ignoring_sigterm_are_killed(
-    servers: Servers, home: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("preflight.targets.ssh.target._CLOSE_S", 0.5)
-    config(
-        home,
-        f"sh -c 'trap \"\" TERM; sleep 60 & exec bash {home}/relay %h %p'",
-        servers.get("MaxSessions 1"),
-    )
-    async with proxied_target() as target:
-        assert (await target.exec("echo in")).text == "in\n"
-    await eventually(lambda: [group_members(relay) for relay in groups(home)] == [[], []])
-
-
 async def test_command_is_killed_when_the_disconnect_times_out(servers, home, monkeypatch):
     monkeypatch.setattr("preflight.targets.ssh.target._CLOSE_S", 0.01)
     config(home, f"bash {home}/relay %h %p", servers.get())

@@ -112,8 +112,7 @@ def apply(server, folder, seed, prelude):
     }
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", seed=0)
+@pytest.mark.full_except(seed=0)
 @pytest.mark.parametrize("seed", range(4))
 def test_rewritten_sources_give_the_same_files_and_events(servers, folder, seed):
     cached = apply(servers.get(), folder, seed, CACHED)

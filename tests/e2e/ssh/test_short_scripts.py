@@ -23,7 +23,7 @@ from tests.support.waiting import TIMEOUT_S, default_timeout
 pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-")
 
 
-@pytest.mark.tier("full", "$(sleep {})-free", "sleep {} & sleep {}; echo on-free", "sleep {}-root")
+@pytest.mark.full_for("$(sleep {})-free", "sleep {} & sleep {}; echo on-free", "sleep {}-root")
 @pytest.mark.parametrize("account", ["free", "root"])
 @pytest.mark.parametrize("script", ["sleep {}", "sleep {} & sleep {}; echo on", "$(sleep {})"])
 async def test_cancel_kills_the_script_but_not_the_shell(

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
-from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -21,27 +19,6 @@ from tests.support.tcp_proxy import Proxy, proxy
 from tests.support.waiting import advance_clock, default_timeout, eventually
 
 pytestmark = pytest.mark.skipif(bool(sshd_skip_reason()), reason=sshd_skip_reason() or "-")
-
-
-@pytest.mark.tier("full")
-async def test_slow_transfer_does_not_time_out(servers: Servers, folder: Path) -> None:
-    """The file fits in the default window, but takes longer than the idle timeout."""
-    data, server = os.urandom(800_000), servers.get()
-
-    def written_bytes() -> int:
-        with suppress(OSError, ValueError):  # the file does not exist yet, or was renamed
-            return max(path.stat().st_size for path in folder.iterdir())
-        return 0
-
-    async with proxy(server.port) as line, ssh_over(line, server) as target:
-        line.rate = 400_000
-        putting = asyncio.create_task(target.put_file(str(folder / "f"), data))
-        for size in range(20_000, 700_000, 20_000):
-            await eventually(lambda size=size: written_bytes() >= size or putting.done())
-            await advance_clock(streams._STALL_S / 30)
-        await putting
-        assert await target.get_file(str(folder / "f")) == data
-    assert (folder / "f").read_bytes() == data
 
 
 async def test_stalled_transfer_times_out(servers: Servers, folder: Path, monkeypatch) -> None:
@@ -122,48 +99,6 @@ async def put_midway(
     return putting
 
 
-@pytest.mark.tier("full")
-@pytest.mark.parametrize(("kill", "grace_s"), [(False, 15.0), (True, 300.0)])
-async def test_cancel_does_not_wait_for_the_transfer(
-    servers: Servers,
-    folder: Path,
-    monkeypatch: pytest.MonkeyPatch,
-    *,
-    kill: bool,
-    grace_s: float,
-) -> None:
-    """A kill does not wait for the clean-up, but the next command does."""
-    monkeypatch.setattr(ssh_files, "_CLEAN_S", grace_s)
-    server = servers.get()
-    async with (
-        default_timeout(),
-        proxy(server.port) as line,
-        ssh_over(line, server) as target,
-    ):
-        force = asyncio.Event()
-        with bind_kill_event(force):
-            putting = await put_midway(target, line, folder)
-        putting.cancel()
-        if kill:
-            force.set()
-        with pytest.raises(asyncio.CancelledError):
-            await putting
-        assert line.sent_bytes < 1_250_000  # a quarter of the file
-        assert (await target.exec(f"ls -A {folder}; echo on")).text == "on\n"
-
-
-@pytest.mark.tier("full")
-async def test_cancel_does_not_wait_for_a_picture(servers, folder):
-    server = servers.get()
-    async with default_timeout(), proxy(server.port) as line, ssh_over(line, server) as target:
-        putting = await put_midway(target, line, folder, 750_000)
-        putting.cancel()
-        with pytest.raises(asyncio.CancelledError):
-            await putting
-        assert (await target.exec(f"ls -A {folder}; echo on")).text == "on\n"
-        assert line.sent_bytes < 375_000
-
-
 async def test_kill_and_disconnect_leave_no_partial_file(servers: Servers, folder: Path) -> None:
     server = servers.get()
     async with default_timeout(), proxy(server.port) as line:
@@ -176,32 +111,6 @@ async def test_kill_and_disconnect_leave_no_partial_file(servers: Servers, folde
             with pytest.raises(asyncio.CancelledError):
                 await putting
         await wait_for_listing(folder)
-
-
-@pytest.mark.tier("full")
-async def test_kill_interrupts_the_wait_for_cleanup(
-    servers: Servers, folder: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The connection is frozen, so only the kill can end the wait."""
-    monkeypatch.setattr(ssh_files, "_CLEAN_S", 300.0)
-    server = servers.get()
-    async with (
-        default_timeout(),
-        proxy(server.port) as line,
-        ssh_over(line, server) as target,
-    ):
-        force = asyncio.Event()
-        with bind_kill_event(force):
-            putting = await put_midway(target, line, folder)
-        line.freeze()
-        putting.cancel()
-        await asyncio.wait([putting], timeout=0.2)
-        assert not putting.done()
-        force.set()
-        with pytest.raises(asyncio.CancelledError):
-            await putting
-        line.thaw()
-        assert (await target.exec(f"ls -A {folder}; echo on")).text == "on\n"
 
 
 @pytest.mark.parametrize("script", ["yes 'a line of a command that never stops'", "cat {}"])

@@ -37,8 +37,7 @@ def write_playbook(project, become):
     (project / "site.yml").write_text(json.dumps(playbook))
 
 
-@pytest.mark.tier(
-    "full",
+@pytest.mark.full_for(
     "apply site.yml --processes 2-Root",
     "doctor asks-root through sudo",
     "exec -t asks --become -- id-uid=0",

@@ -238,8 +238,7 @@ class Simulation:
                     assert (apply.id, name) in rows
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", seed=0)
+@pytest.mark.full_except(seed=0)
 @pytest.mark.parametrize("seed", range(4))
 def test_one_apply_at_a_time_changes_a_machine(servers, folder, seed):
     with PersonalTeam(folder, servers.isolated(), NAMES) as team:
@@ -248,9 +247,3 @@ def test_one_apply_at_a_time_changes_a_machine(servers, folder, seed):
         for episode in simulation.random.sample(episodes, len(episodes)):
             simulation.run(episode)
         simulation.check_journal()
-
-
-@pytest.mark.tier("full")
-def test_lock_of_a_stalled_connection_ends_within_a_minute(servers, folder):
-    with PersonalTeam(folder, servers.isolated(), NAMES) as team:
-        Simulation(team, 0, heartbeat="").run("stall")

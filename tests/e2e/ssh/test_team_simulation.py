@@ -138,8 +138,7 @@ class Simulation:
             assert self.runs[run_id][1].finish() in (0, 1)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", rounds=1)
+@pytest.mark.full_except(rounds=1)
 @pytest.mark.parametrize(("seed", "rounds"), [(0, 1), (1, 2), (2, 2), (3, 2)])
 def test_team_shares_its_machines(servers, folder, seed, rounds):
     with Team(folder, servers.isolated(), NAMES) as team:

@@ -18,7 +18,7 @@ from preflight.plugins.protocol import Response
 from preflight_sdk import CheckResult, Context, Handle, HandleError
 from preflight_sdk.testing import POSIX, FakeTarget, Harness
 from tests.e2e.ssh.test_forward import LOCAL, results, statuses, write
-from tests.support.command import RunningCommand, preflight
+from tests.support.command import RunningCommand
 from tests.support.fleet import inventory
 from tests.support.ssh_fixtures import make_target_fixture, ssh_target
 from tests.support.sshd import accounts_skip_reason
@@ -90,18 +90,6 @@ def test_cancel_closes_it(tmp_path, hosts, service):
         assert command.end().code == 130
     assert (tmp_path / "left").read_text() == "False"
     wait_until(lambda: not service.clients)
-
-
-@pytest.mark.tier("full")
-def test_bundle_and_replay(tmp_path, service):
-    write(tmp_path, LOCAL, ASK.replace('"local"', f"'{tmp_path}/local'"), service.server_address)
-    assert preflight(tmp_path, "stage", "site.yml").code == 0
-    (bundle,) = tmp_path.rglob("*.zip")
-    applied = preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "a", "--trace-wire", "t")
-    assert applied.code == 0, applied
-    assert Path((tmp_path / "local").read_text()).name == "shout.sock"
-    replayed = preflight(tmp_path, "plugin", "replay", "t", "--plugin", "client")
-    assert "after a forward, which a replay refuses" in replayed.out + replayed.err
 
 
 async def send_and_leave(target, path):

@@ -30,8 +30,7 @@ def write_project(folder, **fields):
     (folder / "site.yml").write_text(json.dumps({"tasks": [task]}))
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", boot_s=0)
+@pytest.mark.full_except(boot_s=0)
 @pytest.mark.parametrize(
     ("boot_s", "jump", "flags"), [(10, False, []), (0, True, ["--processes", "2", "--fail-fast"])]
 )

@@ -75,7 +75,7 @@ async def test_a_change_that_blanks_the_screen_reaches_one_of_three_kiosks(serve
         await console.sees("HALTED in wave 1", "kiosk-1 before", "kiosk-1 after", "▀", "untouched")
 
 
-@pytest.mark.tier("full", "True")
+@pytest.mark.full_for("True")
 @pytest.mark.parametrize("is_healthy", [True, False])
 def test_an_offline_target_joins_later_or_stays_untouched(servers, folder, closed_port, is_healthy):
     keys = servers.isolated()

@@ -12,7 +12,7 @@ from tests.support.windows.targets import (
 )
 
 
-@pytest.mark.tier("full", lines=())
+@pytest.mark.full_for(lines=())
 @pytest.mark.parametrize("lines", [("VersionAddendum for_Windows",), ()])
 async def test_detects_windows(lines, tmp_path):
     with windows_sshd(Machine(tmp_path), *lines) as server:

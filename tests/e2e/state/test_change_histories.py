@@ -89,7 +89,6 @@ def apply_once(folder: Path, step: int, ending: str, rng: random.Random) -> dict
     return kinds
 
 
-@pytest.mark.tier("quick", seed=0)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_change_on_disk_is_listed_once(tmp_path: Path, seed: int) -> None:
     rng = random.Random(seed)

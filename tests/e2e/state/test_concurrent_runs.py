@@ -157,7 +157,6 @@ async def test_checks_and_urgent_applies_do_not_wait(tmp_path, monkeypatch, firs
     assert "waiting" not in warning
 
 
-@pytest.mark.tier("ci")
 def test_commands_and_runs_that_a_task_starts_do_not_wait(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").write_text(CONFIG, encoding="utf-8")
     (tmp_path / "slow.yml").write_text(PLAYBOOK, encoding="utf-8")
@@ -179,7 +178,6 @@ def test_commands_and_runs_that_a_task_starts_do_not_wait(tmp_path: Path) -> Non
         assert not any("waiting" in text for text in urgent)
 
 
-@pytest.mark.tier("ci")
 def test_apply_waits_only_until_the_other_is_done_with_its_targets(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").write_text(CONFIG, encoding="utf-8")
     (tmp_path / "slow.yml").write_text(PLAYBOOK, encoding="utf-8")
@@ -252,7 +250,6 @@ async def test_a_run_counts_before_its_first_event(tmp_path: Path, if_busy: IfBu
         assert await first.run() == 0
 
 
-@pytest.mark.tier("ci")
 def test_runs_that_start_together_queue_up_but_go_does_not(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").write_text(CONFIG, encoding="utf-8")
     (tmp_path / "slow.yml").write_text(PLAYBOOK, encoding="utf-8")

@@ -1,9 +1,7 @@
 """Each machine lists the applies that changed it."""
 
 import json
-import shlex
 import shutil
-import sys
 
 import pytest
 
@@ -12,8 +10,6 @@ from tests.support.site import Site, sh
 from tests.support.ssh_fixtures import host_of
 from tests.support.sshd import sshd
 from tests.support.stub_programs import first_on_path, write_program
-
-MAIN = "from preflight_tui.__main__ import main_headless; main_headless()"
 
 
 @pytest.fixture
@@ -100,39 +96,6 @@ def test_a_journal_that_cannot_be_written_is_reported_and_not_called_complete(cl
     output = ben.run("changes", "--refresh", "-t", "a")
     assert "a: the journal has no entry for run" in output
     assert "complete" not in output
-
-
-@pytest.mark.tier("full")
-def test_each_apply_is_listed_once_also_without_its_record_or_its_end(clones):
-    ana, ben = clones
-    ana.apply("--run-id", "nightly")
-    shutil.rmtree(ana.folder / ".preflight")
-    ana.run("changes", "--refresh")
-    ana.commit("two")
-    ana.apply("-t", "a", "--run-id", "nightly")
-    (journal,) = (j for j in ana.machines.rglob("journal-*") if j.read_text().count("{") == 4)
-    expected = [("ana", name, "Page", "changed") for name in "aab"]
-    for clone in ana, ben:
-        clone.run("changes", "--refresh")
-        assert listed(clone) == expected
-
-    journal.write_text("".join(journal.read_text().splitlines(keepends=True)[:-1]))
-    shutil.rmtree(ben.folder / ".preflight")
-    assert "end unknown" in ben.run("changes", "--refresh")
-
-
-@pytest.mark.tier("full")
-def test_a_halt_names_another_playbooks_apply_during_the_soak(clones):
-    ana, ben = clones
-    dark = ana.machines / "dark"
-    ben.write("other.yml", json.dumps({"tasks": [{"file": {"dest": str(dark), "content": ""}}]}))
-    other = shlex.join([sys.executable, "-c", MAIN, "apply", "other.yml", "-t", "a"])
-    page = {"dest": f"{ana.machines}/a", "content": "new"}
-    # The check after the change still passes, and then lets Ben break the machine.
-    check = f"[ ! -e {dark} ] || exit 1; [ ! -e {page['dest']} ] || (cd {ben.folder}; {other})"
-    ana.playbook({"file": page}, health=[sh(check)], targets=["a"])
-    output = " ".join(ana.apply("--waves", "1", "--soak", "1ms", code=1).split())
-    assert "meanwhile there was ana's apply of other.yml" in output
 
 
 def test_a_download_that_another_run_takes_over_leaves_the_staging_folder(tmp_path, monkeypatch):

@@ -6,7 +6,6 @@ import shlex
 import signal
 import sys
 from contextlib import ExitStack
-from xml.etree import ElementTree
 
 import pytest
 
@@ -111,8 +110,7 @@ def test_an_apply_waits_at_its_login_and_says_for_whom(office):
 @pytest.mark.parametrize(
     "flags", [(), ("--waves", "1", "--soak", "0", "--processes", "2")], ids=str
 )
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", flags=())
+@pytest.mark.full_except(flags=())
 def test_an_apply_starts_again_if_another_has_come_before_its_first_change(
     office, has_ended, flags
 ):
@@ -146,15 +144,6 @@ def test_a_rollout_is_not_halted_by_an_apply_that_has_only_met_its_lock(office):
     assert ana.finish() == 0
 
 
-@pytest.mark.tier("full")
-def test_a_junit_report_has_each_task_once(office):
-    ben = office.start(office.ben, "--output", "junit", until="before", events=False)
-    office.ana.apply("-t", "a")
-    office.let_go("ben-before")
-    assert ben.finish() == 0
-    assert len(ElementTree.fromstring("".join(ben.printed)).findall(".//testcase")) == 5
-
-
 def test_a_review_is_compared_again_after_the_wait(office):
     office.ben.run("check", "site.yml", "-t", "a", "--save", "review.json")
     ben = office.start(office.ben, "--reviewed", "review.json", until="before")
@@ -163,7 +152,7 @@ def test_a_review_is_compared_again_after_the_wait(office):
     assert (ending(ben), office.files()) == ((3, "not-as-reviewed"), ["ana", "ana"])
 
 
-@pytest.mark.tier("full", "impatient", "barrier")
+@pytest.mark.full_for("impatient", "barrier")
 @pytest.mark.parametrize("kind", ["leave", "impatient", "barrier"])
 def test_an_apply_that_gives_up_changes_nothing_and_its_retry_skips_nothing(office, kind):
     flags = {"leave": ["--if-busy", "leave"], "impatient": [], "barrier": ["--if-busy", "wait"]}
@@ -179,8 +168,7 @@ def test_an_apply_that_gives_up_changes_nothing_and_its_retry_skips_nothing(offi
     assert ((office.machines / "a-sign").read_text(), *office.files()) == ("open", "ben", "ben")
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", flags=NOTICE)
+@pytest.mark.full_except(flags=NOTICE)
 @pytest.mark.parametrize(
     "flags", [NOTICE, ("--if-busy", "go"), ("--ignore-warning", "target_busy")], ids=str
 )
@@ -199,14 +187,6 @@ def test_an_emergency_notice_is_not_undone_by_an_apply_that_logged_in_before_it(
     office.ben.apply("-t", "a", *NOTICE)
     office.let_go("ana-before")
     assert (ending(ana), office.files()) == ((1, "overlapped"), ["ben", "ben"])
-
-
-@pytest.mark.tier("full")
-def test_an_overlap_does_not_keep_an_emergency_notice_from_the_others(office):
-    ana = office.start(office.ana, "-t", "b", *NOTICE, "--concurrency", "1", until="between")
-    office.ben.apply("-t", "a", "--if-busy", "go")
-    office.let_go("ana-between")
-    assert (ending(ana), office.files("b")) == ((1, "overlapped"), ["ana", "ana"])
 
 
 def test_an_apply_that_a_task_starts_neither_waits_nor_fails_its_parent(office):

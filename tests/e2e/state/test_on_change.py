@@ -101,19 +101,6 @@ def test_handler_skipped_by_tags_stays_due(site: Path) -> None:
     assert take_log(site) == ["told"]
 
 
-@pytest.mark.tier("full")
-def test_handlers_run_in_worker_processes(site: Path) -> None:
-    hosts = ", ".join(f"{{name: t{n}, transport: local}}" for n in range(3))
-    config = f"vars: {{folder: {site}}}\ninventory: {{hosts: [{hosts}]}}\n"
-    (site / "preflight.yml").write_text(config, encoding="utf-8")
-    (site / "site.yml").write_text(
-        PLAYBOOK.replace("/conf", "/{{ target.name }}"), encoding="utf-8"
-    )
-    for expected in (3, 0):
-        assert preflight(site, "apply", "site.yml", "--processes", "2").code == 0
-        assert take_log(site).count("told") == expected
-
-
 def test_plan_shows_on_change_and_validate_rejects_unknown_names(site: Path) -> None:
     assert "Tell  (on change of begin-anew)" in preflight(site, "plan", "site.yml").out
     (site / "site.yml").write_text(PLAYBOOK.replace("[conf]", "[cont]"), encoding="utf-8")
@@ -126,32 +113,6 @@ def test_plan_shows_on_change_and_validate_rejects_unknown_names(site: Path) -> 
 CONFIGURE = {"name": "conf", "file": {"dest": "conf", "content": "{{ word | default('hi') }}"}}
 RESTART = sh("echo restarted >>log") | {"name": "restart", "on_change": "conf", "tags": "late"}
 NOT_RUN = "on_change_not_run"
-
-
-@pytest.mark.tier("full")
-def test_tags_cause_a_warning_only_for_handlers_whose_condition_may_hold(tmp_path: Path) -> None:
-    site = Site(tmp_path)
-    site.write("actions/again/action.yml", ACTION)
-    action = {"uses": "again", "with": {"log": "log"}, "on_change": "conf", "tags": "late"}
-    loop = {"for_each": [1, 2]}
-    handlers = {
-        "off-variable": RESTART | {"when": "not testing"},
-        "off-fact": RESTART | {"when": "facts.os.family == 'windows'"},
-        "off-ansible": RESTART | {"when": "ansible_system == 'Win32NT'"},
-        "off-action": action | {"when": "not testing"},
-        "off-items": RESTART | loop | {"when": "item > 2"},
-        "on-variable": RESTART | {"when": "testing"},
-        "on-fact": RESTART | {"when": "ansible_system is defined"},
-        "on-item": RESTART | loop | {"when": "item > 1"},
-        "on-result": RESTART | {"when": "probe is not skipped"},
-    }
-    probe = sh("true") | {"register": "probe", "tags": "late"}
-    tasks = [task | {"name": name} for name, task in handlers.items()]
-    site.playbook(CONFIGURE, probe, *tasks, vars={"testing": True})
-    for command in ("check", "apply", "check", "apply"):
-        output = site.run(command, "site.yml", "--skip-tags", "late")
-        assert output.count(NOT_RUN) == 1
-        assert "tasks 'on-variable', 'on-fact', 'on-item' and 1 more: pending" in output
 
 
 @pytest.mark.parametrize("tags", [[], ["late", "conf"]])

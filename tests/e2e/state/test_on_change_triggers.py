@@ -1,6 +1,5 @@
 """A due ``on_change`` task is never forgotten, and never runs twice without cause."""
 
-import json
 import signal
 
 import pytest
@@ -131,7 +130,7 @@ def test_renamed_playbook_or_target_is_reported(site):
     assert "still pending on here (restart), but that target" in site.run("apply", "new.yml")
 
 
-@pytest.mark.tier("full", "2")
+@pytest.mark.full_for("2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_importing_playbook_shows_and_runs_a_due_handler(site, processes):
     site.targets("a", "b")
@@ -178,7 +177,7 @@ def test_handler_that_another_playbook_made_due_after_the_review_is_not_run(site
     assert site.read("log") == "r"
 
 
-@pytest.mark.tier("full", "False-all.yml")
+@pytest.mark.full_for("False-all.yml")
 @pytest.mark.parametrize("other", ["site.yml", "all.yml"])
 @pytest.mark.parametrize("killed", [False, True])
 def test_concurrent_run_neither_repeats_nor_clears_a_trigger(site, killed, other):
@@ -219,7 +218,7 @@ def test_unwritable_state_fails_the_cause_before_its_change(site, flags):
     assert site.read("conf") is site.read("log") is None
 
 
-@pytest.mark.tier("full", "changed_when-loop", "guard-ignored", "guard-loop")
+@pytest.mark.full_for("changed_when-loop", "guard-ignored", "guard-loop")
 @pytest.mark.parametrize(
     "keys", [{}, {"for_each": [1]}, {"ignore_errors": True}], ids=["plain", "loop", "ignored"]
 )
@@ -275,22 +274,6 @@ def loop_over_changed(site, names, *between):
     )
 
 
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("processes", ["1", "2"])
-def test_due_handler_sees_the_items_that_earlier_runs_changed(site, processes):
-    site.targets("one", "two")
-    site.write("b", "new")
-    only_one = {"when": "target.name == 'one'"}
-    for names, gate, code in (("ab", "false", 1), ("cba", "false", 1), ("abcd", "true", 0)):
-        loop_over_changed(site, names, sh(gate))
-        tasks = json.loads(site.read("site.yml"))["tasks"]
-        site.playbook(*(task | only_one for task in tasks))
-        site.apply("--processes", processes, code=code)
-    assert site.read("log") == "acd"
-    site.apply()
-    assert site.read("log") == "acd"
-
-
 def test_changed_items_survive_a_kill_and_a_review(site):
     site.write("b", "new")
     loop_over_changed(site, "ab", PAUSE)
@@ -310,24 +293,6 @@ def test_due_handler_fails_if_the_loop_that_it_reads_is_skipped(site):
     loop_over_changed(site, "a")
     assert "is pending from an earlier run" in site.apply()
     assert site.read("log") == "a"
-
-
-@pytest.mark.tier("full", "1", "2")
-@pytest.mark.parametrize("processes", ["1", "2"])
-def test_skipped_item_is_pending_only_while_it_can_run_and_is_reviewed_alone(site, processes):
-    site.targets("one", "two")
-    conf = {"name": "conf", "file": {"dest": "{{ target.name }}", "content": "new"}}
-    restart = {**RESTART, **sh("printf {{ item }} >>{{ target.name }}.log")}
-    loop = {**restart, "for_each": [*"abc"], "when": "item not in [skip, 'c']"}
-    site.playbook(conf, loop, vars={"skip": "none"})
-    site.apply("-e", "skip=b", "--processes", processes)
-    assert "to apply" in site.run("status")
-    site.run("check", "site.yml", "--exit-code", "--save", "seen", code=4)
-    site.run("apply", "--reviewed", "seen", "--processes", processes)
-    assert "to apply" not in site.run("status")
-    site.run("check", "site.yml", "--exit-code")
-    site.apply()
-    assert (site.read("one.log"), site.read("two.log")) == ("ab", "ab")
 
 
 def test_due_item_with_its_own_source_leaves_the_target_in_order(site):

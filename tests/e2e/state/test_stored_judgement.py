@@ -7,8 +7,6 @@ import pytest
 from tests.support.releases import Release
 from tests.support.site import Site, sh
 
-pytestmark = pytest.mark.tier("ci")
-
 
 @pytest.fixture
 def site(tmp_path):

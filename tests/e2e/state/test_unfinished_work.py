@@ -47,7 +47,7 @@ def test_apply_reruns_a_cancelled_command_even_after_an_unrelated_failure(site):
     assert site.read("film") == "whole\n"
 
 
-@pytest.mark.tier("full", "2")
+@pytest.mark.full_for("2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_apply_after_a_kill_reruns_only_the_unfinished_command(site, processes):
     site.targets("a", "b")
@@ -108,8 +108,8 @@ def half_written_loop(items, **keys):
     return {"name": "make", "for_each": items, **sh(script, creates="{{ item }}"), **keys}
 
 
-@pytest.mark.tier("full", items="ac")
-@pytest.mark.tier("full", items="zabc")
+@pytest.mark.full_for(items="ac")
+@pytest.mark.full_for(items="zabc")
 @pytest.mark.parametrize(
     ("items", "command"),
     [
@@ -169,7 +169,7 @@ def test_state_without_incomplete_paths_goes_by_position(site):
     assert (site.read("a"), site.read("b")) == ("precious", "part\ndone\n")
 
 
-@pytest.mark.tier("full", "2")
+@pytest.mark.full_for("2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_killed_item_is_remembered_but_not_pending_while_it_is_out_of_the_list(site, processes):
     site.targets("one", "two")

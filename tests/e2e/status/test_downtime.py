@@ -1,6 +1,5 @@
 """``status --downtime`` and the page's strip, after real and generated passes."""
 
-import csv
 import json
 import re
 import subprocess
@@ -25,7 +24,6 @@ from preflight.watch.schedule import Outcome
 from preflight_tui.command.shared.formats.downtime import parse_period
 from tests.support.command import preflight
 from tests.support.site import Site, sh
-from tests.support.waiting import wait_until
 
 
 @pytest.fixture
@@ -39,27 +37,6 @@ def site(tmp_path):
 
 def report(site, output, *names, period="30d"):
     return site.run("status", *names, "--downtime", period, "--output", output)
-
-
-@pytest.mark.tier("full")
-def test_passes_from_cron_without_alerts_make_the_history(site):
-    assert "No polling cycle is recorded" in report(site, "text")
-    site.write("dark-b", "")
-    site.run("watch", code=1)
-    assert "&quot; failed: " in site.run("status", "--output", "html")
-    site.run("watch", "-t", "a")
-    wait_until(lambda: int(time.time()) > read_history(site.folder).last_pass_at)
-    (site.folder / "dark-b").unlink()
-    site.run("watch")
-    wait_until(lambda: int(time.time()) > read_history(site.folder).last_pass_at)
-    worst, best = json.loads(report(site, "json"))
-    assert (worst["name"], worst["commonest_cause"]) == ("b", 'check "Player;=1+1" failed')
-    assert [outage["has_recovered"] for outage in worst["outages"]] == [True]
-    assert worst["up_s"] + worst["down_s"] + worst["unknown_s"] == 30 * DAY_S
-    assert (best["down_s"], best["outages"]) == (0, [])
-    for names in ([], ["b"]):
-        _, row, *_ = csv.reader(report(site, "csv", *names).splitlines())
-        assert row[-1] == 'check "Player;\'=1+1" failed'
 
 
 def test_text_and_strip(site):

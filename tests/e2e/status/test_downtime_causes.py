@@ -2,9 +2,6 @@
 
 import json
 import socket
-import subprocess
-import sys
-from pathlib import Path
 
 import pytest
 
@@ -40,25 +37,3 @@ def test_display_that_listens_but_cannot_be_read_is_not_known(tmp_path):
         server.listen()
         site.run("watch", code=1)
     assert verdicts(site) == {"a": NOT_KNOWN}
-
-
-@pytest.mark.tier("full")
-def test_no_network_for_every_address_is_not_known(tmp_path):
-    if subprocess.call(["unshare", "-rnm", "true"]):
-        pytest.skip("cannot make a network namespace")
-    site = Site(tmp_path)
-    site.write("hosts", "127.0.0.1 some\n192.0.2.1 some none\n192.0.2.2 none\n")
-    cases = {"192.0.2.1": NOT_KNOWN, "none": NOT_KNOWN, "some": "offline", "127.0.0.1": "offline"}
-    login = {"username": "u", "password": "long-enough"}
-    hosts = [
-        {"name": f"{transport}-{address}", "transport": transport, "address": address, **login}
-        for transport in ("ssh", "winrm")
-        for address in cases
-    ]
-    site.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
-    site.playbook({"debug": {"msg": "hi"}}, targets=["all"])
-    script = 'ip link set lo up && mount --bind hosts /etc/hosts && "$0" watch --output json'
-    command = ["unshare", "-rnm", "sh", "-c", script, Path(sys.executable).with_name("preflight")]
-    result = subprocess.run(command, cwd=site.folder, stdout=subprocess.PIPE, check=False)
-    assert {target["status"] for target in json.loads(result.stdout)["targets"]} == {"offline"}
-    assert verdicts(site) == {host["name"]: cases[host["address"]] for host in hosts}

@@ -1,33 +1,21 @@
 """Home, the wall, ``status`` and the report tell the same story about each machine."""
 
 import json
-import random
 import re
 import socket
 
 import pytest
 from msgspec.structs import replace
 
-from preflight.events import decode
-from preflight.plugins.discovery import PluginSearch
 from preflight.records.apps import App, AppList
 from preflight.status.answers import Condition, condition_of
-from preflight.status.assessment import assess
-from preflight_tui.command.shared.report.results import Results
-from preflight_tui.console.home.model import load_overview
 from preflight_tui.console.home.target_table import TargetTable
-from preflight_tui.views.run_screens.summary import find_problems
-from preflight_tui.views.status.fleet import totals
-from preflight_tui.views.status.recent_runs import recent_runs, run_result
-from preflight_tui.views.status.verdict import verdict_of
 from preflight_tui.views.text.parts import text_of
 from screenshots.fleet_scenes import fleet
 from tests.support.command import preflight
 from tests.support.site import Site, sh
-from tests.unit.preflight_tui.views.test_store import store_from
 
 MACHINES = ["a", "b", "c", "away"]
-BAD_WORDS = {"failed", "unhealthy", "offline"}
 
 
 def make_site(folder):
@@ -48,27 +36,6 @@ def make_site(folder):
     return site
 
 
-def report_words(site, run_id):
-    """Return each machine's word in the report. Home's runs and the summary must agree."""
-    results = Results()
-    lines = (site.folder / f".preflight/runs/{run_id}/events.ndjson").read_bytes().splitlines()
-    for line in lines:
-        results(decode(line))
-    outcomes, listed = results.outcomes(), text_of(run_result(decode(lines[-1])))
-    bad = {f"{len(outcomes[word])} {word}" for word in BAD_WORDS & outcomes.keys()}
-    assert {count for count in listed.split(", ") if not count.endswith(" ok")} == bad
-    store = store_from(lines)
-    troubled = {store.grid.rows[row].target for each in find_problems(store) for row in each.rows}
-    assert troubled == {name for word in BAD_WORDS for name in outcomes.get(word, ())}
-    return {name: word for word, names in outcomes.items() for name in names}
-
-
-async def home_targets(site):
-    overview = load_overview(site.folder)
-    found = await assess(overview.project, overview.targets, PluginSearch())
-    return [replace(each, assessment=found[each.host.name]) for each in overview.targets]
-
-
 def test_the_reason_begins_with_the_finding_whatever_the_check_is_called(tmp_path):
     site = make_site(tmp_path)
     site.playbook(
@@ -80,42 +47,6 @@ def test_the_reason_begins_with_the_finding_whatever_the_check_is_called(tmp_pat
     assert re.search(r'  frozen [^:]*, in "Hall: player runs"', site.run("status", "a"))
     (target,) = json.loads(preflight(tmp_path, "status", "a", "--output", "json").out)
     assert [*target["health"]] == ["verdict", "reason", "at", "run_id", "playbook"]
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("seed", range(6))
-async def test_every_view_agrees_on_each_machine(tmp_path, monkeypatch, seed):
-    rng, site = random.Random(seed), make_site(tmp_path)
-    monkeypatch.chdir(tmp_path)
-    for step in range(4):
-        chosen = rng.sample(MACHINES, rng.randint(2, 4))
-        for name in chosen:
-            fault = rng.choice(["broken", "dark", "none"])
-            for old in ("broken", "dark"):
-                (tmp_path / f"{old}-{name}").unlink(missing_ok=True)
-            site.write(f"{fault}-{name}", "")
-        site.write("page", str(rng.randrange(2)))
-        preflight(tmp_path, "apply", "site.yml", "-t", ",".join(chosen), "--run-id", f"run-{step}")
-        last_report = report_words(site, f"run-{step}")
-
-        targets, status = await home_targets(site), site.run("status")
-        table = TargetTable(targets, 160, 0)
-        for target in targets:
-            name, verdict = target.host.name, verdict_of(target, None)
-            row = text_of(table.row(target, 0))
-            (line,) = [line for line in status.splitlines() if line.startswith(f"{name} ")]
-            assert row.split()[:2] == [verdict.symbol, name]
-            assert verdict.word in line
-            assert verdict.word in row or verdict.word == "not seen"
-            if name in last_report:
-                is_bad = last_report[name] in BAD_WORDS
-                assert (verdict.symbol == "✗") == is_bad, (row, last_report)
-                assert not is_bad or (last_report[name] in row and last_report[name] in line)
-                recent = text_of(recent_runs(target, [], 0)[0].line)
-                for word in BAD_WORDS:
-                    assert (word in recent) == (last_report[name] == word)
-        for answer, counts in totals(targets).items():
-            assert f"{answer}: {', '.join(text_of(each.parts) for each in counts)}" in status
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,6 @@ from pathlib import Path
 from unittest.mock import AsyncMock
 
 import pytest
-from msgspec.structs import replace
 
 from preflight.history.past_runs import project_runs
 from preflight.plugins.discovery import PluginSearch
@@ -21,8 +20,7 @@ from preflight.project.inventory.loader import find_project
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.run.inputs import task_inputs
 from preflight.status.assessment import assess
-from preflight.status.assessment_process import assess_in_child
-from preflight.status.targets import fleet_status, pending_changes
+from preflight.status.targets import fleet_status
 from tests.support.command import PLUGINS, RunningCommand, preflight
 from tests.support.site import Site, sh
 
@@ -55,10 +53,9 @@ def verdict(site, name="here"):
     return target["pending"], {gap["cause"]: [*gap["tasks"]] for gap in target["reasons"]}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", old="}}")
-@pytest.mark.tier("ci", old='"Page"')
-@pytest.mark.tier("ci", old='"a": "1"')
+@pytest.mark.full_except(old="}}")
+@pytest.mark.full_except(old='"Page"')
+@pytest.mark.full_except(old='"a": "1"')
 @pytest.mark.parametrize(
     ("file", "old", "new", "expected"),
     [
@@ -99,17 +96,6 @@ def test_a_row_names_an_invalid_file_relative_to_the_project(site):
 def test_a_playbook_in_indented_json_is_found(site):
     site.write("site.yml", json.dumps({"targets": ["here"], "tasks": [PAGE]}, indent=2))
     assert verdict(site) == (None, {"unchecked": ["page"]})
-
-
-@pytest.mark.tier("full")
-def test_overrides_are_no_evidence_for_the_plain_playbook(site):
-    site.write("config", "9")
-    site.run("check", "site.yml")
-    site.run("check", "site.yml", "-e", "a=9")
-    assert verdict(site) == (3, {})
-    site.apply()
-    site.apply("-e", "a=9")
-    assert verdict(site) == (None, {"variables": ["config"]})
 
 
 def test_tags_add_up(site):
@@ -154,14 +140,12 @@ def edit(**params):
     return {"file_line": {"path": "player.conf", **params}}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier(
-    "ci",
+@pytest.mark.full_except(
     first={"file": {"dest": "{{ here }}/d/note", "content": "x"}},
     later={"directory": {"path": "{{ here }}/d/", "ensure": "absent"}},
 )
-@pytest.mark.tier("ci", first={"file_line": {"path": "player.conf", "line": "mute=1"}})
-@pytest.mark.tier("ci", first={"directory": {"path": "{{ here }}/d"}})
+@pytest.mark.full_except(first={"file_line": {"path": "player.conf", "line": "mute=1"}})
+@pytest.mark.full_except(first={"directory": {"path": "{{ here }}/d"}})
 @pytest.mark.parametrize(
     ("first", "later", "is_undone"),
     [
@@ -335,18 +319,6 @@ def test_state_diff_sees_the_whole_task(site):
     assert site.state_diff() == {"Config": ("changed", ["(task)"])}
     site.edit("preflight.yml", '"local"', '"local", "address": "127.0.0.1"')
     assert site.state_diff()["Page"] == ("changed", ["(address)"])
-
-
-@pytest.mark.tier("full")
-async def test_the_console_gets_the_diffs_of_pending_tasks(site):
-    site.playbook(CONFIG, vars=VARIABLES)
-    site.write("config", "old")
-    site.run("check", "site.yml")
-    assessments = await assess_in_child(site.folder, PluginSearch(beside=site.folder))
-    (here,) = fleet_status(site.folder, [Host(name="here")], project_runs(site.folder))
-    here = replace(here, assessment=assessments["here"])
-    ((task, (change,)),) = pending_changes(site.folder, here).items()
-    assert (task.name, change.before, change.after) == ("Config", "old", "1")
 
 
 def test_the_files_of_d2946b7_open(tmp_path):

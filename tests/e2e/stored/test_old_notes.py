@@ -101,7 +101,6 @@ def test_plain_apply_is_refused_until_a_rollout_has_closed_the_halt(site, stored
     assert site.read("c") == "good"
 
 
-@pytest.mark.tier("quick", "76811d0")
 def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site, stored):
     restore(site, stored, "notes")
     with socket.socket() as closed:

@@ -1,7 +1,5 @@
 """Release 0.4.0 skipped a task that differed from its review. Its record reads like today's."""
 
-import pytest
-
 from preflight.records.run_folders import list_runs
 from preflight_tui.views.status.recent_runs import run_result
 from preflight_tui.views.store import Store
@@ -11,7 +9,6 @@ from tests.support.releases import Release
 from tests.support.site import Site
 
 
-@pytest.mark.tier("ci")
 def test_skipped_task_is_read_as_a_failure(tmp_path, tmp_path_factory):
     old, site = Release("0.4.0", tmp_path_factory.mktemp("old")), Site(tmp_path)
     site.targets("a", "b")

@@ -52,7 +52,6 @@ def test_review_of_version_2_applies_and_refuses_other_changes(tmp_path, edited)
     assert ("not-as-reviewed" if edited else "12 changed") in output
 
 
-@pytest.mark.tier("quick", "True")
 @pytest.mark.skipif(os.getuid() != 0, reason="needs root")
 @pytest.mark.parametrize("edited", [False, True])
 def test_review_of_version_2_creates_key_files(tmp_path, monkeypatch, edited):
@@ -81,7 +80,6 @@ def test_review_of_version_3_keeps_its_rules(tmp_path):
     assert "healthy" in output
 
 
-@pytest.mark.tier("quick", "pin.txt")
 @pytest.mark.skipif(os.getuid() != 0, reason="the review binds the login, which was root")
 @pytest.mark.parametrize("edited", ["", "pin.txt", "out/player"])
 def test_review_of_version_5_applies_whole_or_not_at_all(tmp_path, edited):

@@ -99,7 +99,6 @@ def test_review_applies(site):
     assert read_tree(site.folder / "out") == RESTARTED
 
 
-@pytest.mark.tier("quick", "0c8820c-Declared")
 @as_root
 @pytest.mark.parametrize("task", ["base/Banner", "signage/Credits", "Declared"])
 def test_review_refuses_an_edit(site, task):
@@ -118,7 +117,6 @@ def test_state_is_up_to_date_except_for_its_due_handler_which_runs(applied, stor
     assert read_tree(applied.folder / "out") == RESTARTED
 
 
-@pytest.mark.tier("quick", "76811d0")
 @as_root
 def test_state_notices_edits(applied):
     tasks = EDITS.keys() - {"Declared"}  # the state has no digest of that file, unlike the status

@@ -26,14 +26,12 @@ def site(tmp_path):
     return site
 
 
-@pytest.mark.tier("quick")
 def test_it_is_replayed(site):
     output = site.run("replay", "halted", code=1)
     assert "a was already unhealthy, so it proves nothing" in output
     assert "halted  in wave 2: c is unhealthy" in output
 
 
-@pytest.mark.tier("quick", "retry")
 @pytest.mark.parametrize("command", [("retry",), ("apply", "site.yml")], ids=lambda each: each[0])
 def test_it_goes_on_once_its_failed_target_is_healthy(site, command):
     assert "wave 1 starts: c\n" in site.run(*command, "--soak", "0", code=1)

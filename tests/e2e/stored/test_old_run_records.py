@@ -35,7 +35,6 @@ def project(tmp_path: Path) -> Path:
     return tmp_path
 
 
-@pytest.mark.tier("quick")
 def test_old_run_is_listed_and_replayed(project: Path) -> None:
     (listed,) = json.loads(preflight(project, "runs", "--output", "json").out)
     assert (listed["run"], listed["status"], listed["exit"]) == ("first", "failed", 1)

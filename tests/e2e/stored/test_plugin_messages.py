@@ -54,7 +54,7 @@ def count_messages(command, folder, task, status):
     return counts
 
 
-@pytest.mark.tier("full", "unchanged loop", "changed")
+@pytest.mark.full_for("unchanged loop", "changed")
 @pytest.mark.parametrize("name", TASKS)
 def test_messages_of_a_task(release, tmp_path, name):
     setting, loop, status, additional = TASKS[name]

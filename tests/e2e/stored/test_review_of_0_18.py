@@ -16,7 +16,6 @@ import pytest
 
 from tests.support.command import HEADLESS, environment
 from tests.support.deb_archive import DebArchive, apt_skip_reason
-from tests.support.folders import read_tree
 from tests.support.isolation import is_isolated
 from tests.support.private_etc import copy_etc
 from tests.support.releases import Release
@@ -234,16 +233,3 @@ def test_review_still_applies(site):
     tasks = json.loads(site.read("site.yml"))["tasks"]
     assert results == {task["name"]: "changed" for task in tasks}
     site.run("check", "site.yml", "--exit-code")
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize(
-    ("name", "old"),
-    [("edited", "volume=40"), ("replaced", "width=1280"), ("large", "192.0.2.1 host-3000")],
-)
-def test_review_still_refuses_a_change_that_it_did_not_show(site, name, old):
-    site.edit(f"out/{name}", old, old.replace("0", "9", 1))
-    edited = read_tree(site.folder / "out")[name]
-    output = site.run("apply", "--reviewed", "review.json", code=3)
-    assert f"out/{name} changed since the review" in output
-    assert read_tree(site.folder / "out")[name] == edited

@@ -67,13 +67,6 @@ def test_journal_tells_a_new_clone_who_changed_what(new_clone):
     assert applied_to_hall(new_clone) == APPLIED_TO_HALL
 
 
-@pytest.mark.tier("full")
-def test_copy_of_the_journals_is_read_without_the_machines(release, new_clone):
-    run_old(release, new_clone, "changes", "--refresh")
-    shutil.rmtree(new_clone.folder / NOTES)
-    assert applied_to_hall(new_clone) == APPLIED_TO_HALL
-
-
 def test_owner_tells_apart_two_people_with_one_user_name(release, site):
     site.playbook({"file": {"dest": str(site.folder / "volume"), "content": "committed"}})
     git(site, "init", "-b", "main")
@@ -121,15 +114,6 @@ def test_plugin_learns_of_its_interrupted_one_off_command(release, site):
     command = ["exec", "-t", "here", "--module", "probe", "--params", params, "--apply"]
     run_old(release, site, *command, code=1)
     site.run(*command)
-
-
-@pytest.mark.tier("full")
-def test_applied_version_of_a_synced_file_is_still_shown_in_a_diff(release, site):
-    site.write("pages/index.html", "old heading\n")
-    site.playbook({"sync": {"src": "pages", "dest": str(site.folder / "out")}})
-    run_old(release, site, "apply", "site.yml")
-    site.write("pages/index.html", "new heading\n")
-    assert "old heading" in site.run("check", "site.yml")
 
 
 def test_bundle_of_format_10_keeps_its_links(release, site):

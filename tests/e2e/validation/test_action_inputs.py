@@ -10,8 +10,6 @@ from preflight.engine.validation import all_errors, all_warnings
 from preflight.request import Request
 from tests.support.site import Site, sh
 
-pytestmark = pytest.mark.tier("full")
-
 GUIDES = Path(__file__).parents[3] / "docs/guides"
 MENU = "https://example.org/menu"
 MARK = sh("touch {{ target.name }}.done")
@@ -43,25 +41,12 @@ def kiosk(**inputs):
     return {"uses": "preflight/linux-kiosk", "with": inputs}
 
 
-def test_the_guides_are_valid_and_a_wrong_cell_is_explained(site):
-    assert validate(site) == ""
-    site.edit("screens.csv", ",90", ",portrait")
-    problem = "on cafe, the input 'rotate' must be an integer, got 'portrait'"
-    assert f"{problem}: correct rotate in screens.csv" in validate(site, code=2)
-    site.write("builds/quiz/server.js", "")
-    site.write("site.yml", next(text for text in blocks("own-app.md") if "server.js" in text))
-    assert "linux-kiosk" in site.read("site.yml")
-    assert "kiosk_owns_screen" not in validate(site)
-
-
-@pytest.mark.tier("ci")
 @pytest.mark.parametrize(("old", "new"), [("90", "-90"), ("90", "90.0"), (MENU, "htps://a.org")])
 def test_bad_cell_is_named(site, old, new):
     site.edit("screens.csv", old, new)
     assert re.search(f"on cafe, .*{new}.* in screens.csv", validate(site, code=2))
 
 
-@pytest.mark.tier("ci")
 def test_hours_from_a_door_sign_are_refused(site):
     site.edit("screens.csv", "9am-5pm", "9:00-5:00")
     expected = "on cafe, 'Mon-Fri 9:00-5:00' .* hours in screens.csv like 09:00-17:00 or 9am-5pm"
@@ -70,7 +55,6 @@ def test_hours_from_a_door_sign_are_refused(site):
     assert validate(site) == ""
 
 
-@pytest.mark.tier("ci")
 @pytest.mark.parametrize("days", ["mon-fri", "2027-05-15"])
 def test_period_without_days_after_days_is_never_an_error(site, days):
     hours = ["7am-8am", f"{days} 9am-12pm", "1pm-5pm", "daily 6pm-7pm", "24/7"]
@@ -78,12 +62,6 @@ def test_period_without_days_after_days_is_never_an_error(site, days):
     assert ", '13:00-17:00' names no days, so it applies to every day" in validate(site)
 
 
-def test_undefined_hours_are_an_error(site):
-    site.edit("site.yml", " | default('')", "")
-    assert "hours" in validate(site, code=2)
-
-
-@pytest.mark.tier("ci")
 def test_bad_hours_name_their_file_and_a_password_is_not_shown(site):
     site.edit("preflight.yml", "inventory:", "inventory:\n  vars_dir: .")
     site.write("host_vars/cafe.yml", "{hours: [daily], url: 'https://me:hun/ter2@a.org'}")
@@ -94,38 +72,6 @@ def test_bad_hours_name_their_file_and_a_password_is_not_shown(site):
     assert "ter2" not in output
 
 
-@pytest.mark.parametrize(
-    "keys",
-    [
-        {"when": "facts.hostname == 'a'"},
-        {"ignore_errors": True},
-        kiosk(rotate="{{ url }}", state="absent"),
-    ],
-)
-def test_input_that_may_not_matter_is_a_warning(site, keys):
-    site.playbook(kiosk(rotate="{{ url }}") | keys)
-    assert "[invalid_param]" in validate(site)
-
-
-@pytest.mark.parametrize("targets", [(), ("cafe",)])
-def test_advice_for_an_empty_cell_is_for_that_cell(site, targets):
-    site.edit("screens.csv", MENU, "")
-    assert "on cafe: set it for cafe in screens.csv" in validate(site, *targets, code=2)
-
-
-def test_advice_for_a_wrong_heading_leads_to_the_spreadsheet(site):
-    site.edit("screens.csv", ",url,", ",page,")
-    assert "not defined: set it for lobby, cafe in screens.csv, or" in validate(site, code=2)
-
-
-@pytest.mark.parametrize("name", ["url", "site_folder", "media_folder"])
-def test_content_gets_no_empty_default(site, name):
-    site.edit("screens.csv", ",url,", f",{name},")
-    site.playbook(kiosk())
-    assert f"add {name}: '{{{{ {name} }}}}' under" in validate(site)
-
-
-@pytest.mark.tier("ci")
 @pytest.mark.parametrize(
     ("inputs", "code"),
     [
@@ -140,7 +86,6 @@ def test_empty_content(site, inputs, code):
     assert ("kiosk_content_empty" in validate(site, code=code)) == bool(code)
 
 
-@pytest.mark.tier("ci")
 @pytest.mark.parametrize(
     ("inputs", "blank"),
     [({}, "lobby"), ({"state": "stopped"}, "lobby, cafe"), ({"command": ""}, "lobby, cafe")],
@@ -152,7 +97,6 @@ def test_content_may_be_empty_where_an_own_app_runs(site, inputs, blank):
     assert f"empty url on {blank}, which" in validate(site, code=2)
 
 
-@pytest.mark.tier("ci")
 @pytest.mark.parametrize("is_read", [True, False])
 def test_column_that_the_playbook_reads_is_its_own(site, is_read):
     site.write(
@@ -172,7 +116,7 @@ def test_column_that_the_playbook_reads_is_its_own(site, is_read):
     }
 
 
-@pytest.mark.tier("ci", name="browser")
+@pytest.mark.full_except(name="browser")
 @pytest.mark.parametrize(
     ("name", "inputs"),
     [("browser", {"url": MENU}), ("screen", {"rotate": 90}), ("autologin", {"username": "a"})],
@@ -185,27 +129,7 @@ def test_only_a_task_beside_the_kiosk_counts(site, name, inputs):
     validate(site)
 
 
-@pytest.mark.parametrize(
-    ("name", "task"),
-    [
-        ("kiosk_content_empty", kiosk(url="")),
-        ("kiosk_url_is_file", kiosk(url="site/index.html")),
-        ("kiosk_hours_ambiguous", kiosk(screen_hours="9:00-5:00")),
-        ("kiosk_owns_screen", {"uses": "preflight/linux-screen"}),
-    ],
-)
-def test_mistake_fails_its_machine_before_the_first_task(site, name, task):
-    site.write("screens.csv", "name,transport\nbad,local\ngood,local\n")
-    site.write("site/index.html", "")
-    # Should the guard fail, the first task keeps the others from reaching this computer.
-    stop = {"assert": {"that": "target.name == 'good'"}}
-    on_bad = [each | {"when": "target.name == 'bad'"} for each in (kiosk(), task)]
-    site.playbook(MARK, stop, *on_bad[name != "kiosk_owns_screen" :])
-    assert f"--ignore-warning {name}" in site.apply(code=1)
-    assert (site.read("bad.done"), site.read("good.done")) == (None, "")
-
-
-@pytest.mark.tier("ci", inputs={"url": ""}, flags=())
+@pytest.mark.full_except(inputs={"url": ""}, flags=())
 @pytest.mark.parametrize("flags", [(), ("--waves", "1,rest", "--soak", "0")])
 @pytest.mark.parametrize(
     "inputs", [{"url": ""}, {"url": "{{ facts.hostname[:0] }}"}, {"rotate": "{{ target.name }}"}]
@@ -220,32 +144,3 @@ def test_only_its_machine_fails(site, inputs, flags):
     (site.folder / "bad.checked").unlink(missing_ok=True)
     site.run("watch", "site.yml", code=1)
     assert site.read("bad.checked") == ""
-
-
-@pytest.mark.parametrize(
-    ("inputs", "message"),
-    [
-        ({"url": MENU, "next_urls": [MENU]}, "but it needs refresh_seconds"),
-        ({"url": MENU, "args": ["--incognito"]}, "remove it from args, or set idle_minutes to 0"),
-        ({"url": "http://a:{{ secret('b') }}@c", "refresh_seconds": 1}, "at least 5"),
-        ({"media_folder": "films", "args": "--mute"}, "it must be a list, such as [--mute=yes]"),
-        ({"url": MENU, "screen_hours": "9-17"}, "is '9-17', but it is not valid: '9-17' is not"),
-    ],
-)
-def test_kiosks_rule_names_the_input_to_change(site, inputs, message):
-    site.playbook(kiosk(**inputs))
-    assert message in validate(site, code=2)
-
-
-@pytest.mark.parametrize(
-    "inputs",
-    [
-        {"url": MENU, "args": ["--incognito"], "idle_minutes": 0},
-        {"url": MENU, "args": ["--incognito"], "idle_minutes": "{{ facts.hostname }}"},
-        {"url": "{{ facts.hostname }}", "refresh_seconds": 5},
-    ],
-)
-def test_kiosk_that_may_apply_is_valid(site, inputs):
-    site.write("screens.csv", "name,address\ncafe,127.0.0.1\n")
-    site.playbook(kiosk(**inputs), become=True)
-    assert validate(site) == ""

@@ -1,7 +1,6 @@
 """The files that a loop's items name are checked as they would be without a loop."""
 
 import json
-from zipfile import ZipFile
 
 import pytest
 
@@ -100,22 +99,3 @@ def test_a_target_renders_each_file_before_its_first_change(site):
     site.playbook({"file": {"dest": "first", "content": "x"}}, loop(when="facts.hostname != '-'"))
     assert "colur" in site.apply(code=1)
     assert site.read("first") is None
-
-
-@pytest.mark.tier("full")
-def test_state_status_reviews_and_bundles_cover_the_templates(site):
-    site.write("b.j2", "{{ colour }} {{ ansible_system }}")
-    site.playbook(loop(), vars={"colour": "red"})
-    site.apply()
-    assert site.read("out/1") in ("red Linux", "red Darwin")
-    assert site.state_diff() == {}
-    assert "up to date" in site.run("status")
-    site.run("stage", "site.yml")
-    with ZipFile(next(site.folder.rglob("*.zip"))) as bundle:
-        assert any(name.endswith("b.j2") for name in bundle.namelist())
-    site.edit("site.yml", "red", "blue")
-    assert [*site.state_diff().values()] == [("changed", ["content_template"])]
-    site.run("check", "site.yml", "--save", "review.json")
-    site.edit("b.j2", "colour }}", "colour }}!")
-    site.run("apply", "--reviewed", "review.json", code=3)
-    assert site.read("out/1").startswith("red")

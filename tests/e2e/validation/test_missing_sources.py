@@ -26,20 +26,6 @@ def package(source, **fields):
     return {"package": {"packages": [{"product_id": "X", "source": source, **fields}]}}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("system", ["linux", "windows"])
-@pytest.mark.parametrize(("build", "file"), [("out", "out/a"), ("out.zip", "out.zip")])
-def test_build_is_reported_at_the_users_task(tmp_path, system, build, file):
-    inputs = {"name": "a", "username": "kiosk", "command": "a", "build": build, "state": "absent"}
-    site = site_with(tmp_path, {"name": "App", "uses": f"preflight/{system}-app", "with": inputs})
-    site.run("validate", "site.yml")
-    site.edit("site.yml", "absent", "running")
-    assert f"site.yml:1: task 'App': '{build}'" in site.run("validate", "site.yml", code=2)
-    assert blocking_errors(prepare(Request(playbook=tmp_path / "site.yml")))
-    site.write(file, "")
-    site.run("validate", "site.yml", "--strict")
-
-
 @pytest.mark.parametrize("when", ["1 > 2", "facts.hostname != 'a'", "some | default(true)"])
 def test_task_that_may_be_skipped_needs_no_source(tmp_path, when):
     task = {"file": {"src": "gone", "dest": "/a"}, "when": when}

@@ -22,7 +22,7 @@ def site(tmp_path):
     return site
 
 
-@pytest.mark.tier("full", "use1")
+@pytest.mark.full_for("use1")
 @pytest.mark.parametrize(
     "use",
     [

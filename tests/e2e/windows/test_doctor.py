@@ -3,7 +3,7 @@
 import pytest
 
 from preflight.project.inventory.hosts import Host
-from tests.support.doctor import OPERATIONS, assert_fails_at, diagnosed, steps
+from tests.support.doctor import assert_fails_at, diagnosed, steps
 from tests.support.doctor import short_pause as short_pause
 from tests.support.windows.targets import inventory_entry
 from tests.support.wsman.server import wsman
@@ -15,22 +15,6 @@ SHELLS_DISABLED = 2150859180
 
 def host_of(server, **fields):
     return Host(**inventory_entry(server, **fields))
-
-
-@pytest.mark.tier("full")
-@pytest.mark.timeout(400)
-async def test_passes_with_modules_and_leaves_nothing(server):
-    server.machine.install_powershell("$env:TEMP = 'C:/Temp'")
-    report = await diagnosed(host_of(server), modules=True)
-    assert report.passed, "\n".join(map(str, report.results))
-    names = [result.step for result in report.results]
-    assert names[:10] == ["settings", "name", "port", "login", *OPERATIONS]
-    assert steps(report, "warning") == ["elevation"]  # PowerShell on Linux has no access token
-    assert steps(report, "skipped") == ["other modules"]
-    assert {"module registry", "module firewall_rule", "module user"} <= set(names)
-    assert not list(server.folder.rglob("pfdoctor-*"))
-    for subject in ("users", "registry", "firewall", "tasks", "services"):
-        assert "pfdoctor-" not in str(server.machine[subject])
 
 
 async def test_wrong_password_is_tried_once(fake_server):

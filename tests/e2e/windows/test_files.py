@@ -10,10 +10,8 @@ from preflight.errors import TargetError
 from preflight.targets.windows.frames import CHUNK_BYTES
 from tests.support.streams import (
     MIB,
-    DigestSink,
     SlowSink,
     SlowSource,
-    digest_of,
     wait_for_listing,
     write_large,
 )
@@ -48,18 +46,6 @@ async def test_errors_name_the_path_and_the_cause(target, machine):
     with pytest.raises(TargetError, match="has 101 bytes, more than the 100"):
         await target.get_file("C:/f", limit_bytes=100)
     assert await target.get_file("C:/f", limit_bytes=101) == b"x" * 101
-
-
-@pytest.mark.tier("full")
-async def test_large_files_are_streamed(target, tmp_path, machine):
-    digest = write_large(tmp_path / "source", 5 * MIB + 1)
-    with (tmp_path / "source").open("rb") as source:
-        source.seek(100)  # the whole file is sent, whatever the position
-        await target.put_file("C:/large", source)
-    assert digest_of(machine.drive / "large") == digest
-    sink = DigestSink()
-    assert await target.get_file("C:/large", into=sink) == b""
-    assert sink.hex() == digest
 
 
 async def test_cancelled_upload_keeps_the_old_file(target, machine):

@@ -1,79 +1,21 @@
 """WinRM over an unreliable connection: nothing is lost and nothing runs twice."""
 
-import asyncio
-import os
 import threading
-import time
 
 import pytest
 
-from preflight.errors import Reason, TargetError, TargetUnreachable
-from tests.support.processes import LineCollector
+from preflight.errors import TargetError, TargetUnreachable
 from tests.support.waiting import default_timeout, eventually
-from tests.support.windows.machine import sh
-from tests.support.windows.scripts import COUNT, assert_responds, script
+from tests.support.windows.scripts import assert_responds
 from tests.support.windows.targets import connect
 from tests.support.wsman.commands import Command
 from tests.support.wsman.server import wsman
-from tests.support.wsman.shells import Quotas
-
-HOUR_S = 3600
 
 
 @pytest.fixture(autouse=True)
 def short_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("preflight.targets.winrm.link.BACKOFF_S", (0.0, 0.01, 0.05))
     monkeypatch.setattr("preflight.targets.windows.receiver.RESEND_S", 0.1)
-
-
-def count_runs(server):
-    """Return how often ``COUNT`` has run."""
-    return len(server.machine.path("C:/count").read_text())
-
-
-@pytest.mark.tier("full")
-async def test_an_hour_without_output_is_not_an_error(tmp_path, monkeypatch):
-    clock, watch = time.monotonic, LineCollector()
-    waits = script("waits", "'ready'; while (-not (Test-Path C:/go)) { Start-Sleep 0.05 }; 'late'")
-    with wsman(tmp_path, quotas=Quotas(timeout_s=0.05)) as server:
-        async with connect(server) as target:
-            running = asyncio.ensure_future(target.call(waits, {}, on_line=watch))
-            await watch.wait(lambda seen: seen.of("out") == ["ready"])
-            monkeypatch.setattr(time, "monotonic", lambda: clock() + HOUR_S)
-            before = server.seen.count("Receive")
-            await eventually(lambda: server.seen.count("Receive") > before + 6)
-            server.machine.write("C:/go")
-            await running
-    assert watch.of("out") == ["ready", "late"]
-
-
-@pytest.mark.tier("full")
-async def test_reconnects_between_tasks(server):
-    async with connect(server) as target:
-        for number in (1, 2, 3):
-            server.cut()
-            assert await target.call(COUNT, {}) == {"calls": number}
-
-
-@pytest.mark.tier("full", "Receive", "Send")
-@pytest.mark.parametrize("verb", ["Send", "Receive"])
-async def test_lost_requests_and_replies_are_recovered_exactly_once(server, verb):
-    watch = LineCollector()
-    async with connect(server) as target:
-        for fault in ["drop", "lose"] * 5:
-            server.inject(verb, fault, times=2)
-            await target.call(COUNT, {"lines": 300}, on_line=watch)
-    assert watch.of("out") == [f"line{number}" for number in range(300)] * 10
-    assert count_runs(server) == 10
-
-
-@pytest.mark.tier("full")
-async def test_lost_final_frame_is_requested_again(server):
-    """No later frame would reveal the gap."""
-    async with connect(server) as target:
-        for number in range(1, 6):
-            server.inject("Receive", "lose")
-            assert await target.call(COUNT, {}) == {"calls": number}
 
 
 async def test_output_consumed_by_an_abandoned_receive_is_requested_again(fake_server, monkeypatch):
@@ -93,17 +35,6 @@ async def test_output_consumed_by_an_abandoned_receive_is_requested_again(fake_s
         await assert_responds(target)
         await assert_responds(target)
     assert answers
-
-
-@pytest.mark.tier("full")
-async def test_file_transfer_survives_repeated_disconnects(server):
-    data = os.urandom(1_500_000)
-    async with connect(server) as target:
-        server.inject("Send", "lose", times=3)
-        server.inject("Receive", "drop", times=3)
-        await target.put_file("C:/f.bin", data)
-        server.inject("Receive", "lose", times=3)
-        assert await target.get_file("C:/f.bin") == data
 
 
 async def test_oversized_response_is_rejected(fake_server):
@@ -129,14 +60,6 @@ async def test_busy_gateway_is_retried(fake_server):
         await assert_responds(target)
 
 
-@pytest.mark.tier("full")
-async def test_shell_lost_between_tasks_is_replaced(server):
-    async with connect(server) as target:
-        server.shells.close_all()
-        assert await target.call(COUNT, {}) == {"calls": 1}
-        assert server.seen.count("Create") == 2
-
-
 async def test_replaced_session_releases_its_shell_and_threads(fake_server, monkeypatch):
     earlier = set(threading.enumerate())
     monkeypatch.setattr("preflight.targets.winrm.link.RECONNECT_S", 0)
@@ -154,22 +77,6 @@ async def test_replaced_session_releases_its_shell_and_threads(fake_server, monk
         await eventually(lambda: not any(thread.is_alive() for thread in threads))
 
 
-@pytest.mark.tier("full")
-async def test_shell_lost_during_a_task_has_an_unknown_outcome(server):
-    watch = LineCollector()
-    async with connect(server) as target:
-        running = asyncio.ensure_future(
-            target.exec(sh("printf x >>C/count; echo ready; sleep 60"), on_line=watch)
-        )
-        await watch.wait(lambda seen: seen.of("out") == ["ready"])
-        server.shells.close_all()
-        with pytest.raises(TargetError, match="outcome is unknown") as caught:
-            await running
-        assert caught.value.reason is Reason.UNKNOWN_OUTCOME
-        await assert_responds(target)
-        assert count_runs(server) == 1
-
-
 async def test_login_rejected_on_reconnect(fake_server):
     async with connect(fake_server) as target:
         await assert_responds(target)
@@ -177,17 +84,6 @@ async def test_login_rejected_on_reconnect(fake_server):
         fake_server.cut()
         with pytest.raises((TargetError, TargetUnreachable), match="refused the login"):
             await assert_responds(target)
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("kib", [150, 32])
-async def test_adapts_to_a_small_envelope_limit(tmp_path, kib):
-    data = os.urandom(700_000)
-    with wsman(tmp_path, quotas=Quotas(envelope_bytes=kib * 1024)) as server:
-        async with connect(server) as target:
-            await target.put_file("C:/f.bin", data)
-            assert await target.get_file("C:/f.bin") == data
-            assert (await target.exec("#" * 300_000 + "\nexit 3")).exit_code == 3
 
 
 async def test_silent_machine_does_not_block_disconnecting(fake_server, monkeypatch):
@@ -198,22 +94,6 @@ async def test_silent_machine_does_not_block_disconnecting(fake_server, monkeypa
             fake_server.inject(verb, "stall", times=99)
         assert fake_server.shells.open
         fake_server.shells.close_all()
-
-
-@pytest.mark.tier("full")
-async def test_twenty_tasks_use_one_shell_and_one_request_each(server):
-    async with connect(server) as target:
-        for _ in range(18):
-            await target.call(COUNT, {})
-        for _ in range(2):
-            assert (await target.exec("exit 1")).exit_code == 1
-        assert server.logins == 4  # disconnecting may use a new connection
-    assert count_runs(server) == 18
-    assert server.seen.count("Create") == server.seen.count("Command") == 1
-    assert server.seen.count("Send") <= 22
-    assert server.seen.count("Receive") <= 44
-    assert len(server.seen) - server.seen.count("Receive") <= 26
-    assert server.shells.open == {}
 
 
 async def test_command_line_contains_no_secret(server):

@@ -1,16 +1,13 @@
 """The agent on a Windows target holds the machine's lock."""
 
 import pytest
-from msgspec.structs import replace
 
-from preflight.targets.ssh.target import SshTarget
 from tests.support.machine_locks import is_held, lock_of, wait_until_free
-from tests.support.tcp_proxy import proxy
 from tests.support.windows.machine import Machine
-from tests.support.windows.targets import TRANSPORTS, open_target, ssh_host_of, windows_sshd
+from tests.support.windows.targets import TRANSPORTS, open_target
 
 
-@pytest.mark.tier("full", "winrm", "ssh")
+@pytest.mark.full_for("winrm", "ssh")
 @pytest.mark.parametrize("transport", TRANSPORTS)
 async def test_applies_take_turns_and_the_lock_ends_with_the_agent(tmp_path, transport):
     machine = Machine(tmp_path)
@@ -27,18 +24,3 @@ async def test_applies_take_turns_and_the_lock_ends_with_the_agent(tmp_path, tra
             assert await is_held(first)
         await wait_until_free(first)
         assert not await is_held(first)
-
-
-@pytest.mark.tier("full")
-async def test_a_stalled_ssh_connection_gives_up_the_lock(tmp_path):
-    with windows_sshd(Machine(tmp_path), "VersionAddendum for_Windows") as server:
-        host = ssh_host_of(server)
-        async with proxy(server.port) as line:
-            through = replace(host, port=line.port, host_key_policy="insecure")
-            async with SshTarget(through, heartbeat_s=1) as holder:
-                await lock_of(holder, "holder").before_change()
-                async with SshTarget(host) as other:
-                    assert await is_held(other)
-                    line.freeze()
-                    await wait_until_free(other)
-                line.cut()

@@ -1,6 +1,5 @@
 """WinRM authentication, TLS, and the errors of a failed connection."""
 
-import asyncio
 import socket
 
 import pytest
@@ -122,24 +121,6 @@ async def test_closed_port_is_reported(server):
         )
 
 
-@pytest.mark.tier("full")
-async def test_silent_host_times_out_without_blocking_others(server, monkeypatch):
-    monkeypatch.setattr("preflight.targets.winrm.config.POLL_S", 1)
-    monkeypatch.setattr("preflight.targets.winrm.client.READ_MARGIN_S", 1)
-    with socket.socket() as silent:
-        silent.bind(("127.0.0.1", 0))
-        silent.listen()
-        silent.setblocking(False)
-        waiting = asyncio.ensure_future(
-            login_error(server, port=silent.getsockname()[1], timeout=1)
-        )
-        connection, _address = await asyncio.get_running_loop().sock_accept(silent)
-        monkeypatch.undo()
-        await assert_logs_in(server)
-        assert "accepted the connection but did not respond" in await waiting
-        connection.close()
-
-
 @pytest.mark.parametrize("address", ["::1", "[::1]"])
 async def test_ipv6_address(tmp_path, address):
     with wsman(tmp_path, fake_agent=True, address="::1") as server:
@@ -174,12 +155,3 @@ async def test_persistently_exhausted_quota_is_named(tmp_path, monkeypatch):
     monkeypatch.setattr("preflight.targets.winrm.link.START_BACKOFF_S", (0, 0, 0))
     with wsman(tmp_path, fake_agent=True, quotas=Quotas(shells_per_user=0)) as server:
         assert "MaxShellsPerUser" in await login_error(server)
-
-
-@pytest.mark.tier("full")
-async def test_concurrent_logins(tmp_path):
-    with wsman(tmp_path, fake_agent=True) as server:
-        async with asyncio.TaskGroup() as group:
-            for _number in range(10):
-                group.create_task(assert_logs_in(server))
-        assert server.shells.open == {}

@@ -19,7 +19,7 @@ async def test_a_note_is_created_and_replaced(target):
         assert decode_note(await read_file(target, "a.json")) == note
 
 
-@pytest.mark.tier("full", "local", "ssh")
+@pytest.mark.full_for("local", "ssh")
 @pytest.mark.parametrize("transport", TRANSPORTS)
 async def test_a_login_brings_the_change_notes_of_its_own_target(tmp_path, transport):
     async with open_target(Machine(tmp_path), transport) as target:

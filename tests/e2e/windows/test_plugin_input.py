@@ -55,7 +55,7 @@ def test_input_arrives_is_not_recorded_and_replays(server, tmp_path):
     assert replayed.code == 0, replayed
 
 
-@pytest.mark.tier("full", "1")
+@pytest.mark.full_for("1")
 @pytest.mark.parametrize("lines", [1, 50_000])  # the larger input does not fit into a pipe
 def test_cancel_ends_a_command_that_reads_its_input(server, tmp_path, lines):
     seconds = unique_duration()

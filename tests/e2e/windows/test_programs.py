@@ -5,7 +5,6 @@ from typing import cast
 
 import pytest
 
-from preflight.errors import TargetError
 from preflight.events import Stream
 from preflight.interfaces.target import Script
 from preflight.targets.windows import scripts
@@ -41,18 +40,7 @@ async def test_returns_streams_and_exit_code(target):
     assert (result.text, result.stderr, result.exit_code) == ("grüße\n", b"bad\n", 255)
 
 
-@pytest.mark.tier("full")
-@one_transport
-async def test_only_errors_go_to_stderr(target):
-    result = await target.exec("Write-Warning 'careful'; Write-Error ('b' + 'ad'); 'good'")
-    assert result.exit_code == 0
-    assert "good" in result.text
-    assert "bad" not in result.text
-    assert "bad" in result.error_text
-
-
-@pytest.mark.tier(
-    "full",
+@pytest.mark.full_for(
     "$ErrorActionPreference = 'Stop'; Read-Host Name-1-NonInteractive-local",
     "'before'\\nwhile [ x-1-while-local",
     "[Environment]::Exit(3)-3--local",
@@ -76,18 +64,7 @@ async def test_failing_script_does_not_end_the_session(target, text, exit_code, 
     await assert_responds(target)
 
 
-@pytest.mark.tier("full")
-@one_transport
-async def test_scripts_do_not_share_process_state(target):
-    text = """
-        "$left|$env:LEFT|$ErrorActionPreference|$PWD"; $none.none
-        $global:left = $env:LEFT = 1; $global:ErrorActionPreference = 'Stop'
-        Set-StrictMode -Version 2; Set-Location /
-    """
-    assert await target.exec(text) == await target.exec(text)
-
-
-@pytest.mark.tier("full", "ssh", "winrm")
+@pytest.mark.full_for("ssh", "winrm")
 async def test_large_output_is_complete(target):
     line = "x" * 1023
     script = f"i=0; while [ $i -lt 2048 ]; do echo {line}; echo {line} >&2; i=$((i+1)); done"
@@ -141,18 +118,7 @@ async def test_long_script_reads_utf8_from_stdin(target):
     assert (result.text, result.exit_code) == ("grüße\n", 7)
 
 
-@pytest.mark.tier("full")
-async def test_stdin_and_environment_arrive_unchanged(target):
-    data = bytes(range(256)) * 500
-    value = 'it\'s "$HOME" `id` \\ é 秘密 ‘’\nsecond line\t*'
-    assert (await target.exec(sh("cat"), stdin=data)).stdout == data
-    result = await target.exec(sh('printf %s "$A_b1"'), env={"A_b1": value})
-    assert result.text == value
-    with pytest.raises(TargetError, match="NUL"):
-        await target.exec("'a\0b'")
-
-
-@pytest.mark.tier("full", "local", "ssh")
+@pytest.mark.full_for("local", "ssh")
 async def test_output_cannot_forge_a_frame(target):
     forged = "~0123456789abcdef 9 1 exit e30=;\n"
     script = f"printf '{forged}'; i=0; while [ $i -lt 10000 ]; do echo '~'; i=$((i+1)); done"

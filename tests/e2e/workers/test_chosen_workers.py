@@ -8,7 +8,7 @@ import subprocess
 import psutil
 import pytest
 
-from tests.support import forced_workers, on_terminal
+from tests.support import forced_workers
 from tests.support.command import HEADLESS, RunningCommand, environment
 from tests.support.fleet import ends
 from tests.support.pty_command import PtyCommand
@@ -139,7 +139,6 @@ def late_secret(site):
     site.playbook(sh("cp draft late.j2"), {"file": file, "barrier": True}, sh(f"cat {dest}"))
 
 
-@pytest.mark.tier("quick")
 def test_passphrase_is_asked_once_during_the_run(site, late_secret):
     argv = [HEADLESS, "apply", "site.yml", "--processes", "2", "-v"]
     command = PtyCommand(site.folder, argv, environment(site.folder))
@@ -150,20 +149,6 @@ def test_passphrase_is_asked_once_during_the_run(site, late_secret):
     assert site.read("a.conf") == site.read("b.conf") == "hunter2-long"
     assert command.shown.count("Passphrase") == 1
     assert "hunter2" not in command.shown
-
-
-@pytest.mark.tier("full")
-def test_live_lines_make_way_for_a_passphrase(site, late_secret):
-    site.edit("site.yml", "cp draft", "until test -e go; do sleep 0.1; done; cp draft")
-    command = on_terminal.start(site.folder, "apply", "site.yml", "--processes", "2")
-    command.until("Applying")
-    site.write("go", "")
-    command.until("Passphrase")
-    command.type("sesame\n")
-    assert command.end() == 0, command.shown
-    before, _, after = command.shown.partition("Passphrase")
-    assert before.endswith("\x1b[J\r")
-    assert "\x1b" not in after.partition("\n")[0]
 
 
 def test_missing_terminal_fails_the_task_as_in_one_process(site, late_secret):

@@ -17,12 +17,6 @@ DOCS = ROOT / "docs"
 GUIDES = [page for page in PAGES if page.startswith("docs/guides/")]
 
 
-def test_contents_list_every_page_once():
-    contents = (DOCS / "README.md").read_text("utf-8")
-    listed = re.findall(r"^\| \[.+?\]\((\S+\.md)\)", contents, re.MULTILINE)
-    assert sorted(DOCS / name for name in listed) == sorted(DOCS.glob("*/*.md"))
-
-
 def test_excerpts_match_the_example_museum():
     examples = [text for page in PAGES for text in blocks(page, "yaml")]
     excerpts = [text for text in examples if text.startswith("# From ")]

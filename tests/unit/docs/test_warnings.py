@@ -9,8 +9,7 @@ import re
 
 import pytest
 
-from preflight.warnings import MERGED, RETIRED, Warn, WarningPolicy
-from preflight_tui.command.shared.docs.manual import entries_named
+from preflight.warnings import MERGED, RETIRED, Warn
 from preflight_tui.command.shared.docs.warning_reference import descriptions
 
 FIX = "**Fix:**"
@@ -41,13 +40,3 @@ def test_no_name_is_declared_twice_or_retired() -> None:
     assert [name.upper() for name in Warn] == list(Warn.__members__)
     assert RETIRED.isdisjoint(Warn)
     assert MERGED.keys().isdisjoint([*Warn, *RETIRED])
-
-
-@pytest.mark.tier("ci")
-def test_help_shows_the_level_that_a_run_uses_and_the_declared_text(
-    described: dict[Warn, str],
-) -> None:
-    for name in Warn:
-        level = "Error" if WarningPolicy().is_error(name) else "Warning"
-        shown = [section.text for section in entries_named(name)]
-        assert f"**{level}.** {described[name]}" in shown, name

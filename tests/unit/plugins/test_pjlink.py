@@ -7,8 +7,6 @@ from preflight_sdk.testing import Harness, load
 from tests.support.command import PLUGINS
 from tests.support.projector import projector
 
-pytestmark = pytest.mark.tier("ci")
-
 pjlink = load(PLUGINS / "preflight-plugin-pjlink")
 pjlink.PAUSE_S = 0.001
 

@@ -16,8 +16,6 @@ from preflight_sdk import CheckResult, InvalidParams, RunResult
 from preflight_sdk.testing import FakeTarget, Harness, Op, load
 from tests.support.waiting import TIMEOUT_S
 
-pytestmark = pytest.mark.tier("ci")
-
 PLUGIN = load(Path(__file__).resolve().parents[3] / "plugins" / "preflight-plugin-signage_sync")
 PLUGIN.LISTING_TTL_S = 300  # a stall between check and apply must not expire the listing
 STAGING = ".signage_sync.staging"

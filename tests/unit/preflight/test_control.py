@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from contextlib import suppress
 
 import pytest
 
@@ -12,9 +11,7 @@ from preflight.events import CancelFinished, CancelRequested, Event
 from preflight.events.bus import Bus
 from preflight.system.cancellation import run_shielded, wait_unless
 from tests.support.loop import in_loop
-from tests.support.waiting import advance_clock, default_timeout, wait_forever, yield_to_loop
-
-pytestmark = pytest.mark.tier("ci")
+from tests.support.waiting import default_timeout, wait_forever, yield_to_loop
 
 
 class Harness:
@@ -322,23 +319,6 @@ async def test_shielded_cleanup_times_out() -> None:
         await run_shielded(wait_forever(), within_s=0.01)
 
 
-@pytest.mark.tier("full")
-@in_loop
-async def test_event_loop_stall_does_not_use_up_the_cleanup_timeout() -> None:
-    """The cleanup may have its own timeout, which then expires in the same loop iteration."""
-
-    async def clean_up() -> str:
-        with suppress(TimeoutError):
-            async with asyncio.timeout(2):
-                await wait_forever()
-        return "clean"
-
-    cleaning = asyncio.ensure_future(run_shielded(clean_up(), within_s=3))
-    await yield_to_loop()
-    await advance_clock(60)
-    assert await cleaning == "clean"
-
-
 @in_loop
 async def test_cleanup_error_becomes_the_cause_of_the_cancellation() -> None:
     release = asyncio.Event()
@@ -429,7 +409,6 @@ def test_cancel_finishes_when_all_workers_have_reported() -> None:
     assert harness.finished == [("box", "killed")] * 2
 
 
-@pytest.mark.tier("quick")
 def test_lost_worker_loses_its_cancel_and_cancels_are_not_echoed() -> None:
     harness, worker_a, worker_b = Harness(), FakeWorker("box/first"), FakeWorker("box/first")
     harness.control.add_remote(worker_a)

@@ -13,8 +13,6 @@ from preflight_sdk.codec import LAZY_CHARS, Raw, decode, encode, peek, split
 from preflight_sdk.errors import InvalidMessage
 from tests.support.nested import LEAVES, nested
 
-pytestmark = pytest.mark.tier("ci")
-
 JSON = nested([*LEAVES, "\ud800", "é\udfff"])
 
 

@@ -4,13 +4,9 @@
 Plugins in stored bundles may use them.
 """
 
-import ast
 import inspect
 import pkgutil
-import sys
 from pathlib import Path
-
-import preflight_sdk
 
 DOCUMENTED = Path(__file__).with_name("documented_api.txt").read_text().splitlines()
 
@@ -29,15 +25,3 @@ def test_documented_names_accept_their_documented_arguments():
         assert set(names) - {"*"} <= parameters.keys(), line
         named = [p for p in parameters.values() if p.kind is not p.VAR_POSITIONAL]
         assert {p.name for p in named if p.default is p.empty} <= {*arguments}, line
-
-
-def test_imports_only_public_standard_modules():
-    imported = set()
-    for path in Path(preflight_sdk.__file__).parent.rglob("*.py"):
-        for node in ast.walk(ast.parse(path.read_bytes())):
-            if isinstance(node, ast.Import):
-                imported.update(alias.name.partition(".")[0] for alias in node.names)
-            elif isinstance(node, ast.ImportFrom):
-                imported.add(node.module.partition(".")[0])
-    public = {name for name in sys.stdlib_module_names if not name.startswith("_")}
-    assert imported - public == {"__future__", "preflight_sdk"}

@@ -7,15 +7,12 @@ from collections import Counter
 from random import Random
 from typing import TYPE_CHECKING, cast
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from preflight_sdk import ApplyResult, CheckResult, Context, Handle
 from preflight_sdk.dispatch import Dispatcher
 from preflight_sdk.serve import Session
-
-pytestmark = pytest.mark.tier("ci")
 
 if TYPE_CHECKING:
     from preflight_sdk.connection import Writer

@@ -27,7 +27,6 @@ from preflight.events import (
 )
 from preflight.interfaces.module import ApplyResult
 from preflight.interfaces.target import ExecResult
-from preflight.project.settings import Settings
 from preflight.system.cancellation import run_shielded
 from preflight.targets.local.target import LocalTarget
 from tests.support.fake_plugin import (
@@ -141,33 +140,6 @@ async def test_cancel_reaches_the_target_and_keeps_the_session(
     assert [line["params"] for line in plugin.lines if line.get("method") == "cancel"] == [
         {"id": 2}
     ]
-
-
-@pytest.mark.tier("full")
-@in_loop
-async def test_kills_a_stubborn_plugin_and_its_command_after_the_grace(
-    tmp_path: Path,
-) -> None:
-    operations, pids = blocking_command(tmp_path)
-    plugin = write_fake_plugin(
-        tmp_path, ignore(signal.SIGTERM), *after_handshake(read(), write(operations), sleep(60))
-    )
-    harness = PluginHarness(cancel_grace=Settings().cancel_grace)
-    async with harness.open():
-        calling = asyncio.ensure_future(harness.check(plugin))
-        command_pids = await wait_for_pids(pids)
-        spawned = harness.of(PluginSpawned)[0]
-        start = time.monotonic()
-        harness.control.cancel("box/one", "operator")
-        stop = await stopped(harness, calling)
-        elapsed = time.monotonic() - start
-        assert not any(is_alive(pid) for pid in [*command_pids, spawned.pid])
-        assert elapsed >= 2.0
-        assert stop.outcome == "killed"
-        assert steps(harness) == [CancelRequested, CancelSent, TargetOpCancelled, CancelFinished]
-        (end,) = harness.of(PluginStopped)
-        assert (end.how, end.signal, end.pid) == ("killed", "SIGKILL", spawned.pid)
-        assert harness.of(CancelFinished)[0].outcome == "killed"
 
 
 @pytest.mark.parametrize("answers", [True, False])

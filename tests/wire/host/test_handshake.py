@@ -130,7 +130,6 @@ async def test_keeps_a_line_sent_with_the_handshake(tmp_path: Path) -> None:
     assert "hi" in harness.warnings("protocol_violation")[0]
 
 
-@pytest.mark.tier("quick", expected=("8 to 9", "2 to 3", "upgrade preflight"))
 @pytest.mark.parametrize(
     ("members", "expected"),
     [
@@ -379,7 +378,6 @@ async def test_reports_an_exit_before_the_handshake(
     assert "Traceback" not in failure.message
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("line", "expected"),
     [
@@ -454,7 +452,6 @@ async def test_initialize_answered_with_an_error(
     assert "I speak 7 to 9" in failure.message
 
 
-@pytest.mark.tier("quick")
 @in_loop
 async def test_second_answer_to_initialize_is_dropped(tmp_path: Path) -> None:
     plugin = write_fake_plugin(

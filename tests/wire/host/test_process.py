@@ -19,9 +19,7 @@ from preflight.events import PluginReady, PluginSpawned, PluginStderr, PluginSto
 from preflight.plugins.exec_errors import BUSY_RETRY_DELAYS_S
 from tests.support.busy import held_open_for_writing
 from tests.support.fake_plugin import (
-    R1,
     R2,
-    Action,
     abort,
     after_handshake,
     child,
@@ -54,8 +52,6 @@ from tests.support.waiting import (
     wait_until,
     yield_to_loop,
 )
-
-STUBBORN: list[Action] = [ignore(signal.SIGTERM), *after_handshake(read(), write(R2), sleep(60))]
 
 
 def wait_for_exit(pid: int) -> None:
@@ -113,45 +109,6 @@ async def test_children_in_the_plugins_group_end_with_it(tmp_path: Path) -> None
     assert not is_alive(pid)
     (warning,) = harness.warnings("left_behind")
     assert warning.startswith("terminated processes that the plugin left running: ")
-
-
-@pytest.mark.tier("full")
-@pytest.mark.usefixtures("real_exit_timeouts")
-@in_loop
-async def test_plugin_that_ignores_everything_is_killed_in_time(tmp_path: Path) -> None:
-    # 2 s from the end of stdin, 1 s from SIGTERM.
-    plugin = write_fake_plugin(tmp_path, *STUBBORN)
-    harness = PluginHarness()
-    async with harness.open():
-        await harness.check(plugin)
-        start = time.monotonic()
-    assert time.monotonic() - start > 2.9
-    (stopped,) = harness.of(PluginStopped)
-    assert (stopped.how, stopped.signal) == ("killed", "SIGKILL")
-
-
-@pytest.mark.tier("full")
-@pytest.mark.usefixtures("real_exit_timeouts")
-@in_loop
-async def test_twenty_stubborn_plugins_are_ended_in_parallel(tmp_path: Path) -> None:
-    plugins = [
-        write_fake_plugin(
-            tmp_path,
-            ignore(signal.SIGTERM),
-            *after_handshake(
-                read(), write(R2), sleep(60), handshake=R1.replace(b"demo", b"p%d" % number)
-            ),
-            name=f"p{number}",
-        )
-        for number in range(20)
-    ]
-    harness = PluginHarness()
-    async with harness.open():
-        for number, plugin in enumerate(plugins):
-            await harness.check(plugin, str(number))
-        start = time.monotonic()
-    assert time.monotonic() - start < 30  # sequential shutdown would take a minute
-    assert [event.how for event in harness.of(PluginStopped)] == ["killed"] * 20
 
 
 @pytest.mark.usefixtures("io_backend")
@@ -295,25 +252,6 @@ async def test_never_writes_to_a_closed_stdin_descriptor(tmp_path: Path) -> None
             os.close(fd)
     assert os.fstat(watched).st_size == 0
     os.close(watched)
-
-
-@pytest.mark.tier("full")
-@in_loop
-async def test_two_hundred_sessions_leave_no_fd_and_no_zombie(tmp_path: Path) -> None:
-    # Leaks are checked both here and by in_loop.
-    plugin = write_fake_plugin(tmp_path, exit_with(0))
-    plugin.path.write_bytes(  # a shell starts in a tenth of the time
-        b"#!/bin/sh\nread line\necho '%b'\nread line\necho '%b'\n" % (R1.strip(), R2.strip())
-    )
-    harness = PluginHarness()
-    async with harness.open():
-        await harness.check(plugin, "first")
-        max_fds = len(open_fds()) + 4
-        for number in range(200):
-            wait_for_exit(harness.of(PluginReady)[-1].pid)
-            await harness.check(plugin, str(number))
-            assert len(open_fds()) <= max_fds
-    assert len(harness.of(PluginStopped)) == 201
 
 
 @in_loop

@@ -40,7 +40,6 @@ def lines_until_answer(host: FakeHost) -> tuple[list[str], Frame]:
     return [str(p["line"]) for p in params if not str(p["line"]).startswith("probing:")], answer
 
 
-@pytest.mark.tier("quick", "preflight-plugin-pjlink")
 @pytest.mark.parametrize(
     "name", sorted(path.name for path in PLUGINS.glob("preflight-plugin-*")), ids=str
 )
@@ -67,7 +66,6 @@ def test_polite_probe_cleans_up_immediately(probe: FakeHost) -> None:
     assert error_of(answer)[0] == -32800
 
 
-@pytest.mark.tier("quick")
 def test_late_probe_cleans_up_slowly(probe: FakeHost) -> None:
     start_probe(probe, "late", 300)
     started = time.monotonic()
@@ -95,7 +93,6 @@ def test_probe_reports_each_second_and_the_targets_output(probe: FakeHost) -> No
     assert answer["result"] == {"message": "probed for 1 s"}
 
 
-@pytest.mark.tier("quick", args={"mode": []})
 @pytest.mark.parametrize(
     ("args", "text"),
     [

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import base64
-import json
 from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.support.fake_host import C2, Frame
+from tests.support.fake_host import C2
 from tests.wire.sdk.test_handshake import error_of, initialize
 
 if TYPE_CHECKING:
@@ -139,26 +138,6 @@ def test_tiny_stated_limit_leaves_room_for_an_error(spawn: Spawn) -> None:
     host = limited(spawn, "return CheckResult(True, 'x' * 5000)", max_message_bytes=1)
     host.check()
     assert error_of(host.frame())[0] == -32020
-
-
-@pytest.mark.tier("full")
-def test_32_mib_both_ways_at_once(spawn: Spawn) -> None:
-    text = "x" * MIB
-    host = spawn(
-        f"for n in range(32): handle.output('o' * {MIB})\nreturn CheckResult(False, str(len(args)))"
-    )
-    args = {f"k{n}": text for n in range(32)}
-    host.check(2)
-    host.send(
-        json.dumps(
-            {"jsonrpc": "2.0", "id": 3, "method": "check", "params": {"args": args}}
-        ).encode()
-        + b"\n"
-    )
-    frames: list[Frame] = host.until_answer(2)
-    assert len(frames) == 33
-    last = host.until_answer(3)[-1]
-    assert last["result"] == {"needs_change": False, "message": "32"}
 
 
 def test_large_frame_does_not_delay_its_cancel(spawn: Spawn) -> None:

@@ -7,7 +7,6 @@ import os
 import signal
 import subprocess
 import sys
-import time
 from typing import TYPE_CHECKING
 
 import pytest
@@ -21,7 +20,6 @@ from tests.wire.sdk.test_handshake import error_of
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from tests.support.fake_host import FakeHost
     from tests.wire.sdk.conftest import Spawn
 
 
@@ -50,43 +48,6 @@ def test_eof_cancels_running_and_queued_calls(spawn: Spawn) -> None:
     answers = {frame["id"]: frame["error"]["code"] for frame in frames if "error" in frame}
     assert answers == {2: -32800, 3: -32800}
     assert host.wait() == 0
-
-
-REAL_EXIT = "serving.EXIT_S = REAL_EXIT_S"
-STUCK = {
-    "sleep": "time.sleep(60)",
-    "cpu": "while True: pass",
-    "child": "subprocess.run(['sleep', '60'])",
-    "signals off": "signal.signal(signal.SIGTERM, signal.SIG_IGN); gate()",
-    "swallows all": """
-while True:
-    try:
-        handle.run_command('x')
-    except BaseException:
-        pass
-""",
-    "thread": "threading.Thread(target=time.sleep, args=(60,)).start()",
-}
-
-
-@pytest.mark.tier("full")
-@pytest.mark.xdist_group("slow_exits")
-def test_end_of_file_ends_the_process_after_2_s_whatever_the_handler_does(spawn: Spawn) -> None:
-    # Run in parallel, because each takes 2 s.
-    hosts: dict[str, FakeHost] = {}
-    for name, body in STUCK.items():
-        hosts[name] = spawn(f"print('stuck', file=sys.stderr)\n{body}", top=REAL_EXIT)
-        hosts[name].check()
-        hosts[name].err.wait_for(b"stuck")
-    started = time.monotonic()
-    for host in hosts.values():
-        host.close_stdin()
-    for name, host in hosts.items():
-        status = host.wait()
-        assert status == 1, name
-        assert b"the handler was still running 2 s" in host.err.wait_end(), name
-        host.wait_no_leftovers()
-    assert 1.5 < time.monotonic() - started < 30
 
 
 def test_host_that_is_killed_leaves_no_plugin(tmp_path: Path, plugin_env: dict[str, str]) -> None:
@@ -153,20 +114,6 @@ def test_slow_host_blocks_the_handler_and_its_cancel_is_still_obeyed(spawn: Spaw
     assert lines == [str(n) for n in range(len(lines))]
     assert 100 < len(lines) < 10_000
     assert host.rss_kib() - before < 4096
-
-
-@pytest.mark.tier("full")
-@pytest.mark.xdist_group("slow_exits")
-def test_handler_stuck_in_a_write_does_not_outlive_stdin(spawn: Spawn) -> None:
-    host = spawn(
-        "while True: handle.output('x' * 4096)", top=REAL_EXIT, reads=False, initialize=False
-    )
-    host.send(I1)
-    host.wait_readable()
-    host.check()
-    host.wait_blocked_in_write()
-    host.close_stdin()
-    assert host.wait() == 1
 
 
 def test_reader_does_not_block_on_a_full_output_pipe(spawn: Spawn) -> None:

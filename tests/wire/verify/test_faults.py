@@ -52,9 +52,7 @@ def test_correct_plugin_passes(variant: str, tmp_path: Path) -> None:
     assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier(
-    "ci",
+@pytest.mark.full_except(
     "a check that writes",
     "answers twice",
     "batch results differ",

@@ -19,7 +19,7 @@ from tests.support.stub_programs import first_on_path, write_program
 both_sources = pytest.mark.parametrize("source", ["src", "remote_src"])
 
 
-@pytest.mark.tier("full", "a.zip-remote_src")
+@pytest.mark.full_for("a.zip-remote_src")
 @both_sources
 @pytest.mark.parametrize("name", ["a.zip", "a.tar.gz"])
 async def test_unpacks_and_repairs_drift(bench, tmp_path, source, name):
@@ -57,7 +57,6 @@ async def test_keeps_links_and_safe_modes(bench, tmp_path, source):
     assert [(dest / name).stat().st_mode & 0o7777 for name in ("bin/run", "copy")] == [0o755, 0o600]
 
 
-@pytest.mark.tier("quick", entries={"..\\escaped": b"x"})
 @pytest.mark.parametrize(
     ("name", "entries", "message"),
     [
@@ -220,7 +219,6 @@ async def test_refuses_an_excessive_archive_cheaply(bench, tmp_path, entries, me
         tracemalloc.stop()
 
 
-@pytest.mark.tier("quick")
 async def test_hides_the_digests_of_private_entries(bench, tmp_path):
     entries = {"key": {"mode": 0o600}, "none": {"mode": 0}, "public": {"mode": 0o644}}
     entries |= {"safe": {"type": tarfile.DIRTYPE, "mode": 0o700}, "safe/pin": b"4711"}
@@ -289,8 +287,7 @@ async def test_names_zstd_as_unsupported(bench, tmp_path):
         await bench.check("archive", src="a.tar.zst", dest=str(tmp_path / "out"))
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "src")
+@pytest.mark.full_except("src")
 @both_sources
 async def test_delete_leaves_exactly_the_archive_whatever_was_there(bench, tmp_path, source):
     outside = write_tree(tmp_path / "outside", {"film": b"1"})
@@ -345,7 +342,6 @@ async def test_what_is_kept_is_copied_only_if_it_is_missing(bench, tmp_path, mod
     assert read_tree(dest) == expected
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     "entries", [{"folder": b""}, {"folder": link("x")}, {"file/x": b""}, {"file": link("x")}]
 )

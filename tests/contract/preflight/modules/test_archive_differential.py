@@ -52,8 +52,7 @@ def write_source(random, top):
         os.truncate(file, 100_000)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "0", "12", "1", "2")
+@pytest.mark.full_except("0", "12", "1", "2")
 @pytest.mark.parametrize("seed", range(INPUTS))
 async def test_unpacks_what_the_real_tools_unpack(bench, tmp_path, seed):
     random, packer = Random(seed), PACKERS[seed % len(PACKERS)]

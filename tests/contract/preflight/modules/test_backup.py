@@ -37,8 +37,7 @@ def task(tmp_path, player):
     return {"src": "films", "dest": str(player), "delete": True, "backup": True}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "gnu-0")
+@pytest.mark.full_except("gnu-0")
 @pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("tools", ["gnu", pytest.param("busybox", marks=needs_busybox)])
 async def test_no_version_of_the_last_30_days_is_lost(bench, player, monkeypatch, tools, seed):
@@ -127,7 +126,6 @@ def test_mirror_of_the_outer_folder_spares_the_backups(tmp_path):
     assert contents(outer / "films.saved") == {b"old"}
 
 
-@pytest.mark.tier("quick")
 async def test_backups_expire_for_a_new_backup_or_for_room(bench, player, saved):
     write_tree(saved, {"2020-01-01T000000Z/a.mp4": b"2020"})
     device = (await PosixFolders(bench.ctx).scan(str(player))).device

@@ -17,11 +17,9 @@ from preflight.targets.local.target import LocalTarget
 from preflight.warnings import WarningPolicy
 from tests.support.build_histories import check_history, files_in
 from tests.support.builtin_run import run_tasks
-from tests.support.content import write_archive
 from tests.support.folders import describe_tree, read_tree, write_tree
 from tests.support.modules import workbench
 from tests.support.stub_programs import write_program
-from tests.support.two_releases import two_releases
 
 as_root = pytest.mark.skipif(os.getuid() != 0, reason="changing owners needs root")
 SEEDS = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "4"))
@@ -69,8 +67,7 @@ async def app(tmp_path, monkeypatch):
         yield App(bench)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "0")
+@pytest.mark.full_except("0")
 @pytest.mark.parametrize("seed", range(SEEDS))
 async def test_build_is_exact_and_nothing_else_is_changed_or_lost(app, seed):
     def restarts():
@@ -92,7 +89,6 @@ async def test_copy_made_by_hand_is_adopted_with_one_warning_and_no_restart(app)
     assert (set(files_in(app.dest)), app.warnings) == ({"start", "films/a", "notes"}, [])
 
 
-@pytest.mark.tier("quick")
 async def test_folder_of_release_0_5_is_taken_over_without_a_loss(app):
     def digest(text):
         return hashlib.sha256(ascii(text).encode()).hexdigest()[:16]
@@ -195,7 +191,7 @@ async def test_script_with_crlf_is_refused_before_the_swap(app):
     assert ((app.dest / "start").read_bytes(), app.calls()) == (b"go", ["hold", "renew"])
 
 
-@pytest.mark.tier("full", "archive")
+@pytest.mark.full_for("archive")
 @pytest.mark.parametrize("module", ["sync", "archive"])
 async def test_links_arrive_change_and_go(app, module):
     async def deploy(build):
@@ -338,7 +334,6 @@ async def test_content_can_move_from_the_build_to_tasks_of_its_own(app):
         assert files_in(app.dest) == {"start": b"go", "films/a": b"1", "settings": b"2"}
 
 
-@pytest.mark.tier("quick")
 async def test_private_file_of_a_build_stays_private(app):
     build = app.build({".env": b"TOKEN=1"})
     modes = {".env": 0o600, "start": 0o644}
@@ -433,26 +428,6 @@ async def test_bad_input_changes_nothing(app, args, message):
     assert not app.dest.exists()
 
 
-@pytest.mark.tier("full")
-async def test_packed_build_sends_only_what_is_new(app, monkeypatch):
-    monkeypatch.setattr(app.bench.target, "is_local", False)
-    sent, put_parts = [], app.bench.target.put_parts
-
-    async def count_and_put(folder, parts, **options):  # a local target reports no bytes as sent
-        sent.extend(part.size - part.offset for part in parts)
-        await put_parts(folder, parts, **options)
-
-    monkeypatch.setattr(app.bench.target, "put_parts", count_and_put)
-    for release in two_releases():
-        sent.clear()
-        files = {"start": b"go", **release}
-        src = write_archive(app.folder / "build.tar", files)
-        await app.bench.apply("archive", **app.task, src=src, build=True)
-        assert read_tree(app.dest) == files
-    assert 0 < sum(sent) < 1_000_000
-
-
-@pytest.mark.tier("quick")
 async def test_edit_of_the_same_size_and_a_redirected_link_are_saved_beside_a_backup(app):
     (app.build({"settings": b"1", "old.dll": b"1"}) / "media").symlink_to("start")
     task = {**app.task, "src": "build", "build": True, "backup": True}

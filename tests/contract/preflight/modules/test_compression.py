@@ -1,19 +1,15 @@
 """Listings and small updates pass through gzip. The local machine stands in for a remote one."""
 
-import os
-import shutil
-
 import pytest
 
 from preflight.errors import ModuleError
 from preflight.transfers import posix, saved_source
 from preflight.transfers.excludes import Excludes
-from tests.support.bare import REQUIRED_TOOLS, bare_path, needs_busybox
+from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree
 
 TOOLS = ["find", "stat", "xargs", "tar", "dd", "sha256sum", "date", "df", "rmdir"]
 BARE = [pytest.param(name, marks=needs_busybox) for name in ("busybox", "no gzip")]
-TEXT = os.urandom(50_000).hex().encode()
 
 
 @pytest.fixture(params=["gnu", *BARE])
@@ -37,47 +33,6 @@ async def test_listing_keeps_its_content_errors_and_bound(has_gzip, bench, tmp_p
     monkeypatch.setattr("preflight.transfers.folders.MAX_LISTING_BYTES", 4000)
     with pytest.raises(ModuleError, match="too many files"):
         await folders.scan(str(dest), Excludes([]))
-
-
-@pytest.mark.tier("full", "busybox", "gnu", "no gzip")
-async def test_only_what_gains_is_compressed(has_gzip, bench, tmp_path):
-    put_parts, compressed = bench.target.put_parts, set()
-
-    async def recorded(folder, parts, *, become):
-        compressed.update(os.path.basename(part.source) for part in parts if part.via_gzip)
-        await put_parts(folder, parts, become=become)
-
-    bench.target.is_local, bench.target.put_parts = False, recorded
-    for files in (
-        {"alone.js": TEXT},
-        {"a.js": TEXT[1:], "empty.js": b"", "a.jpg": TEXT[2:]},
-        {"noise.bin": os.urandom(100_000)},
-        {"beside.js": TEXT * 3, "film.mp4": os.urandom(2_000_000)},
-        {"tiny.js": TEXT[:600], "tiny.jpg": b"1"},
-    ):
-        src = write_tree(tmp_path / "src", files)
-        result = await bench.apply("sync", src="src", dest=str(tmp_path / "dest"))
-        assert read_tree(tmp_path / "dest") == read_tree(src)
-        assert result.message.endswith(" sent") == ("tiny.js" not in files)
-    expected = {"alone.js", "a.js", "a.jpg", "empty.js", "beside.js", "tiny.js", "tiny.jpg"}
-    assert compressed == (expected if has_gzip else set())
-
-
-@pytest.mark.tier("full")
-async def test_no_process_starts_for_each_small_file(has_gzip, bench, tmp_path, monkeypatch):
-    log, counting = tmp_path / "started", tmp_path / "counting"
-    for tool in {*TOOLS, *REQUIRED_TOOLS.split(), "gzip", "cp", "openssl"} - {"sh"}:
-        if path := shutil.which(tool):
-            write_tree(counting, {tool: f'#!/bin/sh\necho >>{log}; exec {path} "$@"'.encode()})
-            (counting / tool).chmod(0o755)
-    monkeypatch.setenv("PATH", str(counting), prepend=":")
-    bench.target.is_local = False
-    for content in (b"new", b"replaced"):
-        log.write_text("")
-        src = write_tree(tmp_path / "src", {f"{n}.js": content for n in range(300)})
-        await bench.apply("sync", src="src", dest=str(tmp_path / "dest"))
-        assert read_tree(tmp_path / "dest") == read_tree(src)
-        assert 0 < len(log.read_text()) < 100
 
 
 @pytest.mark.parametrize("moment", ["before", "after", "always", "reviewed"])

@@ -147,14 +147,12 @@ async def test_deletion_without_effect_still_fails(bench, tmp_path, monkeypatch,
         await bench.apply("sync", src="src", dest=str(dest), delete=True)
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("params", [{"delete": True}, {"build": True, "app": "show"}])
 def test_deletion_needs_an_absolute_path(params):
     with pytest.raises(ValueError, match="is not absolute"):
         sync.SyncParams(src="src", dest="out", **params)
 
 
-@pytest.mark.tier("quick")
 def test_deletion_on_windows_needs_a_drive_and_a_separate_source():
     with pytest.raises(PreflightError, match="has no drive"):
         expect_drive("/films")
@@ -162,7 +160,6 @@ def test_deletion_on_windows_needs_a_drive_and_a_separate_source():
         sync.expect_apart("c:\\FILMS\\new", Tree(root="C:\\films", naming="windows"))
 
 
-@pytest.mark.tier("quick")
 async def test_mirror_does_not_delete_its_own_source_on_the_target(bench, tmp_path):
     dest = write_tree(tmp_path / "out", {"new/film": b"1"})
     with pytest.raises(PreflightError, match="overlap"):
@@ -170,7 +167,6 @@ async def test_mirror_does_not_delete_its_own_source_on_the_target(bench, tmp_pa
     assert read_tree(dest) == {"new": None, "new/film": b"1"}
 
 
-@pytest.mark.tier("quick")
 async def test_placeholder_with_the_litter_of_a_mac_warns_of_emptying(bench, tmp_path):
     write_tree(tmp_path / "src", {".gitkeep": b"", "._.gitkeep": b"1", "._.DS_Store": b"1"})
     dest = write_tree(tmp_path / "out", {"film": b"1"})
@@ -180,19 +176,16 @@ async def test_placeholder_with_the_litter_of_a_mac_warns_of_emptying(bench, tmp
     )
 
 
-@pytest.mark.tier("quick")
 async def test_build_without_files_is_refused(bench):
     goal = Goal("/show", lambda _: {}, [], [], False, "show", "build", "build")
     with pytest.raises(EmptySourceError):
         check_emptying(goal, listing(), Commit(), bench.ctx)
 
 
-@pytest.mark.tier("quick")
 def test_source_that_is_gone_is_not_empty_on_purpose(tmp_path):
     assert not sync._has_only_placeholder(Tree(root=f"{tmp_path}/unplugged"))
 
 
-@pytest.mark.tier("quick")
 async def test_spares_a_subfolder_that_another_task_fills_and_warns_of_a_shared_one(bench):
     write_tree(bench.folder, {"src/a": b"", "out/a": b"", "out/b": b"", "out/fonts/c": b""})
     dest = f"{bench.folder}/out"
@@ -203,7 +196,6 @@ async def test_spares_a_subfolder_that_another_task_fills_and_warns_of_a_shared_
     assert "add '/b' to exclude" in str(bench.lines)
 
 
-@pytest.mark.tier("quick")
 async def test_full_disk_does_not_rename_a_file_that_an_app_may_still_write(bench):
     dest = replace(listing("scores"), free_bytes=0)
     items = {"defaults": Item(dest.entries["scores"], "src/defaults")}
@@ -224,7 +216,6 @@ def when_upload_starts(bench, action):
     bench.target.put_parts = act_and_put
 
 
-@pytest.mark.tier("quick")
 async def test_reviewed_apply_keeps_a_file_that_is_edited_during_the_upload(bench, tmp_path):
     write_tree(tmp_path, {"src/film": b"1", "out/notes": b"old"})
     bench.change_context(review=mock.Mock(is_enforced=True, authorize_change=mock.AsyncMock()))
@@ -234,7 +225,6 @@ async def test_reviewed_apply_keeps_a_file_that_is_edited_during_the_upload(benc
     assert (tmp_path / "out/notes").read_bytes() == b"edited"
 
 
-@pytest.mark.tier("quick")
 async def test_file_that_leaves_the_source_during_the_upload_stays(bench, tmp_path, monkeypatch):
     monkeypatch.setattr(saved_source, "_REST_S", 0)
     write_tree(tmp_path, {"src/a": b"new", "src/b": b"", "out/a": b"old"})

@@ -89,7 +89,6 @@ async def test_rewrite_keeps_unspecified_mode(bench: Workbench) -> None:
     assert mode(dest) == 0o755
 
 
-@pytest.mark.tier("quick")
 async def test_owner_and_group_are_names_or_numbers(bench: Workbench) -> None:
     dest = bench.folder / "f"
     await bench.converge("file", dest=str(dest), content="x", owner=os.getuid(), group=os.getgid())
@@ -381,7 +380,6 @@ async def test_rejects_source_that_is_not_a_regular_file(bench: Workbench) -> No
             await bench.check("file", dest="/x", src=name)
 
 
-@pytest.mark.tier("quick")
 async def test_compares_content_without_a_hashing_tool(
     bench: Workbench, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -510,7 +508,6 @@ def test_lint(module, params, warning):
     assert bool(found) == bool(warning)
 
 
-@pytest.mark.tier("quick")
 async def test_a_large_file_that_arrives_damaged_is_not_installed(bench, monkeypatch):
     film, dest = os.urandom(LARGE_BYTES), bench.folder / "dest"
     (bench.folder / "film").write_bytes(film)

@@ -32,7 +32,6 @@ async def test_sets_line_and_keeps_permissions(bench: Workbench, config: Path) -
     assert bench.target.exec_count == 1
 
 
-@pytest.mark.tier("quick")
 async def test_lines_are_removed(bench: Workbench, config: Path) -> None:
     await bench.converge("file_line", path=str(config), like="bright=*", ensure="absent")
     assert config.read_text(encoding="utf-8") == "[all]\n#turn=0\n"
@@ -109,7 +108,6 @@ async def test_blocks_and_regular_expressions(bench, config, before, args, after
         assert config.read_bytes() == after.replace("\n", ending).encode(encoding)
 
 
-@pytest.mark.tier("quick", message="repair the markers")
 @pytest.mark.parametrize(
     ("args", "message"),
     [

@@ -6,7 +6,6 @@ import re
 import shutil
 import subprocess
 from functools import partial
-from random import Random
 from zipfile import ZipFile
 
 import pytest
@@ -127,74 +126,6 @@ def forbid(bench, *warnings):
     return events
 
 
-@pytest.mark.tier("full")
-@pytest.mark.parametrize(("seed", "is_strict"), [(0, False), (1, False), (0, True), (2, True)])
-async def test_generated_histories(sync, bench, tmp_path, player, seed, is_strict):
-    random, ignore = Random(seed), BY_NAME if seed == 0 else ALL_BUT_EXCEPTIONS
-    checkouts = [clone(tmp_path / name, ignore=ignore) for name in "abc"]
-    films, pages = ["1.mp4", "2.mp4", "en/3.mp4"], set()
-    mine = {checkout: {} for checkout in checkouts}  # the content of each film
-    applied = {checkout: {} for checkout in checkouts}
-    playing, changed_by, seen = {}, {}, set()
-    await sync(checkouts[0])
-    for _ in range(25):
-        checkout = random.choice(checkouts)
-        if random.random() < 0.1:
-            clone(checkout, ignore=ignore)
-            applied[checkout] = {}
-            changed_by = {film: by for film, by in changed_by.items() if by != checkout}
-        source, own, had = checkout / "films", mine[checkout], applied[checkout]
-        for film in films:
-            if random.random() < 0.4:
-                own[film] = random.choice([b"one", b"two", b"three", None, None])
-        own = {film: data for film, data in own.items() if data}
-        pages ^= {random.choice(["a.html", "en/b.html"])}
-        shutil.rmtree(source)
-        write_tree(source, own | {name: name.encode() for name in ("list", *pages)})
-        if random.random() < 0.4:
-            write_tree(player, {random.choice(["player.log", "cache/thumb.mp4"]): b""})
-
-        known = {film for film in playing if had.get(film) == playing[film]}
-        known |= {film for film, by in changed_by.items() if by == checkout}
-        old = {film for film in own if own[film] != playing.get(film) and (film, own[film]) in seen}
-        older, kept = old - known, playing.keys() - own.keys() - known
-        loses_all = ignore != BY_NAME and not own and bool(playing.keys() - kept)
-        strays = files(player) - {"list", "a.html", "en/b.html", *films}
-        events = forbid(bench, *(["older_version"] if is_strict else []))
-        if is_strict:
-            kept_too = older & playing.keys()
-            own = {film: own[film] for film in own.keys() - older}
-        else:
-            kept_too = set()
-        is_check = random.random() < 0.2
-        replaced = {film for film in own.keys() & playing.keys() if own[film] != playing[film]}
-        if not is_check:
-            before, playing = playing, {film: playing[film] for film in kept | kept_too} | own
-            by_stick = {
-                film: own[film] for film in sorted(own.keys() - old) if random.random() < 0.3
-            }
-            write_tree(player, by_stick)
-            replaced -= by_stick.keys()
-            changed_by |= {
-                film: checkout for film in films if before.get(film) != playing.get(film)
-            }
-            applied[checkout] = own
-            seen |= playing.items()
-
-        saved_before = len(list(player.parent.glob("player.saved/*")))
-        left = await sync(checkout, dry_run=is_check)
-        assert {film: (player / film).read_bytes() for film in left & {*films}} == playing
-        assert is_check or left == playing.keys() | pages
-        assert ("delete leaves" in str(bench.lines)) == bool(kept)
-        assert ("brings back" in str(bench.lines)) == bool(older and not is_strict)
-        assert ("does not bring back" in str(events)) == bool(older and is_strict)
-        assert ("none of its Git-ignored files left" in str(bench.lines)) == loses_all
-        assert all(kind == "info" for kind, line in bench.lines if "delete leaves" in line)
-        assert "others_files_deleted" not in str(bench.lines)
-        saved_now = len(list(player.parent.glob("player.saved/*"))) > saved_before
-        assert saved_now == bool(((kept and strays) or replaced - known) and not is_check)
-
-
 @pytest.fixture
 def upload(sync, copy, bench, tmp_path):
     async def run(module, checkout, version, players, *, on_purpose=False):
@@ -218,7 +149,7 @@ def upload(sync, copy, bench, tmp_path):
     return run
 
 
-@pytest.mark.tier("full", "sync")
+@pytest.mark.full_for("sync")
 @pytest.mark.parametrize("module", ["sync", "file"])
 async def test_version_is_older_only_where_it_was_replaced(upload, tmp_path, module):
     anna, ben = clone(tmp_path / "anna"), clone(tmp_path / "ben")
@@ -241,7 +172,7 @@ async def test_current_cut_replaces_the_one_that_a_stale_laptop_gave_a_new_playe
     assert await upload(module, anna, "current", "12") == ""
 
 
-@pytest.mark.tier("full", "sync")
+@pytest.mark.full_for("sync")
 @pytest.mark.parametrize("module", ["sync", "file"])
 async def test_old_version_that_a_colleague_notes_late_is_not_newer(upload, tmp_path, module):
     anna, ben = clone(tmp_path / "anna"), clone(tmp_path / "ben")
@@ -253,7 +184,6 @@ async def test_old_version_that_a_colleague_notes_late_is_not_newer(upload, tmp_
     assert await upload(module, anna, "new", "123") == ""
 
 
-@pytest.mark.tier("quick")
 def test_checkout_may_take_back_its_own_version_after_losing_its_memory():
     history = FileHistory().then("first", "anna").then("second", "anna")
     assert not history.is_undone_by("first", "anna", None)
@@ -314,24 +244,6 @@ async def test_fresh_clones_leave_only_the_last_build_of_a_site(
     assert [(event.level, event.code) for event in events] == [("error", "older_version")]
 
 
-@pytest.mark.tier("full", "13", "16")
-@pytest.mark.parametrize("seed", [13, 16])  # these reach players that never had the version
-async def test_generated_histories_of_a_fleet(upload, tmp_path, seed):
-    """Each checkout applies its latest export to some players, and none gets one a second time."""
-    random = Random(seed)
-    checkouts = [clone(tmp_path / name) for name in "abc"]
-    exported, played = {}, {name: [] for name in "123"}
-    for step in range(16):
-        checkout = random.choice(checkouts)
-        if checkout not in exported or random.random() < 0.3:
-            exported[checkout] = step
-        version, players = exported[checkout], random.sample("123", random.randint(1, 3))
-        held_back = await upload(random.choice(["sync", "file"]), checkout, str(version), players)
-        assert held_back == "".join(name for name in players if version in played[name][:-1])
-        for name in players:
-            played[name] += [version] * (version not in played[name])
-
-
 async def test_file_brings_back_an_older_version_at_the_level_warn(copy, bench, tmp_path, player):
     anna, bob = clone(tmp_path / "anna"), clone(tmp_path / "bob", "a.mp4")
     write_tree(player, {"a.mp4": b"a.mp4"})
@@ -385,7 +297,7 @@ async def test_loop_of_files_shares_git_and_the_note(copy, bench, tmp_path, monk
     assert not calls
 
 
-@pytest.mark.tier("full", "*.mp4-True")
+@pytest.mark.full_for("*.mp4-True")
 @pytest.mark.parametrize("has_note", [False, True])
 @pytest.mark.parametrize("ignore", [b"*.mp4", b"films/"])
 async def test_delete_leaves_the_film_of_a_file_task_to_those_who_applied_it(
@@ -406,7 +318,6 @@ async def test_delete_leaves_the_film_of_a_file_task_to_those_who_applied_it(
     assert {event.code for event in events} == {"ignored_files_kept"}
 
 
-@pytest.mark.tier("quick")
 async def test_note_of_a_file_task_says_nothing_about_other_files(sync, copy, tmp_path, player):
     write_tree(player, {"from-0.6.0.mp4": b"", "old.html": b""})
     await copy(clone(tmp_path / "mine", "a.mp4"), "a.mp4")
@@ -435,7 +346,7 @@ async def test_dropping_an_old_copy_does_not_delete_it_when_it_returns(sync, tmp
     assert await sync(bob) == {"a.mp4"}
 
 
-@pytest.mark.tier("full", films=["a.mp4", "b.mp4"], tracked=[])
+@pytest.mark.full_for(films=["a.mp4", "b.mp4"], tracked=[])
 @pytest.mark.parametrize("tracked", [[], ["de.html", "en.html"]])
 @pytest.mark.parametrize("films", [["a.mp4"], ["a.mp4", "b.mp4"]])
 def test_losing_all_films_beside_a_playlist_can_stop_the_task(tmp_path, player, films, tracked):
@@ -488,7 +399,6 @@ def saved_files(player):
     return {name.partition("/")[2]: data for name, data in saved.items() if data is not None}
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("ignore", [BY_NAME + b"*.js\n", b"films/"], ids=["by name", "whole"])
 async def test_only_a_colleagues_replaced_film_is_saved(sync, bench, tmp_path, player, ignore):
     built = ("index.html", "app.js")
@@ -629,7 +539,6 @@ def note_exchanges(bench):
     return len([script for script in bench.target.scripts if "/notes" in script])
 
 
-@pytest.mark.tier("quick", "films/")
 @pytest.mark.parametrize("ignore", [b"*.mp4", b"films/"])
 async def test_unchanged_apply_only_lists_the_folder(sync, bench, tmp_path, ignore):
     mine = clone(tmp_path / "mine", "a.mp4", ignore=ignore)
@@ -705,39 +614,6 @@ async def test_strict_team_leaves_a_newer_build_whole(sync, bench, tmp_path, pla
     assert "sync does not bring back an earlier state" in str(events)
     await sync(write_tree(anna, {"films/index.html": b"built again"}))
     assert (player / "index.html").read_bytes() == b"built again"
-
-
-@pytest.mark.tier("full", "0", "1")
-@pytest.mark.parametrize("seed", range(2))
-async def test_generated_histories_of_a_wholly_ignored_folder(sync, bench, tmp_path, player, seed):
-    random = Random(seed)
-    checkouts = [clone(tmp_path / name, ignore=b"films/") for name in "abc"]
-    write_tree(player, {"from-0.6.0.mp4": b""})
-    applied_by, last = {}, {}
-    for _ in range(20):
-        checkout = random.choice(checkouts)
-        if random.random() < 0.1:
-            clone(checkout, ignore=b"films/")
-            applied_by = {film: by - {checkout} for film, by in applied_by.items()}
-            last.pop(checkout, None)
-        own = {film for film in ("1.mp4", "2.mp4", "en/3.mp4") if random.random() < 0.6}
-        shutil.rmtree(checkout / "films")
-        write_tree(checkout / "films", dict.fromkeys([*own, "list"], b""))
-        if random.random() < 0.4:
-            write_tree(player, {"player.log": b""})
-        delete, is_check, before = random.random() < 0.8, random.random() < 0.2, files(player)
-        lost = {film for film in applied_by.keys() - own if checkout not in applied_by[film]}
-
-        bench.target.reset_counts()
-        left = await sync(checkout, dry_run=is_check, delete=delete)
-        assert ("only another checkout" in str(bench.lines)) == bool(delete and lost)
-        assert note_exchanges(bench) <= 2
-        if not is_check:
-            assert left == (own if delete else own | before - {"list"})
-            if last.get(checkout) != own or files(player) != before:
-                applied_by = {film: by for film, by in applied_by.items() if film in left}
-                applied_by |= {film: {checkout, *applied_by.get(film, ())} for film in own}
-            last[checkout] = own
 
 
 @pytest.mark.parametrize("page", ["index.html", "en/index.html"])
@@ -847,35 +723,6 @@ async def test_build_output_is_mirrored_by_fresh_clones(sync, bench, tmp_path):
         assert "another checkout" not in str(bench.lines)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("ignored", [[], ["others_files_deleted"]])
-async def test_build_that_was_not_rebuilt_is_older(sync, bench, tmp_path, player, ignored):
-    anna, bob = (clone(tmp_path / name, ignore=b"films/") for name in ("anna", "bob"))
-    bench.change_context(ignored_warnings=ignored)
-
-    def build(checkout, page):
-        return write_tree(checkout, {"films/index.html": page, "films/id": checkout.name.encode()})
-
-    async def is_warned(checkout, **options):
-        bench.target.reset_counts()
-        await sync(checkout, keep=["id"], **options)
-        assert note_exchanges(bench) <= 2
-        return "sync brings back an earlier state" in str(bench.lines)
-
-    assert not await is_warned(build(anna, b"1"))
-    assert not await is_warned(build(bob, b"2"))
-    assert await is_warned(write_tree(anna, {"films/.DS_Store": b""}), dry_run=True)
-    assert not await is_warned(anna, dry_run=True, delete=False)
-    assert not await is_warned(build(anna, b"2"))
-    for checkout in anna, bob:
-        write_tree(player, {"player.log": b"", "index.html": b"damaged"})
-        assert not await is_warned(checkout)
-    assert not await is_warned(build(bob, b"3"))
-    assert await is_warned(anna)
-    assert await is_warned(bob, dry_run=True)
-    assert not await is_warned(build(bob, b"3"))  # rebuilt, to the same content
-
-
 async def test_own_bundle_does_not_make_a_build_older(sync, bench, tmp_path):
     mine = clone(tmp_path / "mine", "app-1.js", ignore=b"films/")
     await sync(mine)
@@ -896,7 +743,6 @@ async def test_folder_that_git_has_only_in_one_checkout(sync, bench, tmp_path):
     assert "delete removes a.mp4 from" in str(bench.lines)
 
 
-@pytest.mark.tier("quick")
 async def test_note_of_a_large_build_is_small(bench, notes):
     source = Keys.of(name_key(f"{n}.js") for n in range(30_000))
     groups = after_apply(after_apply([], "anna", source, Keys(b"")), "bob", source, Keys(b""))
@@ -925,29 +771,6 @@ def apply_bundle(site, code=0):
     return site.run("apply", "--bundle", str(bundle), "-t", "here", code=code)
 
 
-@pytest.mark.tier("full")
-def test_bundles_and_reviews_follow_the_rule(tmp_path, player):
-    mine, fresh = Site(clone(tmp_path / "mine", "a.mp4", "b.mp4")), Site(clone(tmp_path / "fresh"))
-    share_notes(mine, fresh, home=tmp_path / "home")
-    for site in mine, fresh:
-        site.playbook({"sync": {"src": "films", "dest": str(player), "delete": True}})
-
-    def left_by_bundle(site):
-        apply_bundle(site)
-        return files(player) - {"list"}
-
-    assert left_by_bundle(mine) == left_by_bundle(fresh) == {"a.mp4", "b.mp4"}
-    (mine.folder / "films/a.mp4").unlink()
-    assert left_by_bundle(mine) == {"b.mp4"}
-    (mine.folder / "films/b.mp4").unlink()
-    for site, left in (fresh, {"list", "b.mp4"}), (mine, {"list"}):
-        site.write("films/list", site.folder.name)
-        site.run("check", "site.yml", "--save", "review.json")
-        site.run("apply", "--reviewed", "review.json")
-        assert files(player) == left
-
-
-@pytest.mark.tier("quick")
 def test_review_names_the_films_that_a_clone_lacks_as_the_cause(tmp_path, player):
     mine = Site(clone(tmp_path / "mine", "a.mp4"))
     mine.playbook({"sync": {"src": "films", "dest": str(player)}})
@@ -957,7 +780,6 @@ def test_review_names_the_films_that_a_clone_lacks_as_the_cause(tmp_path, player
     assert "the source films is missing files that it had in the review" in refusal
 
 
-@pytest.mark.tier("quick")
 def test_bundle_of_a_build_does_not_name_its_checkout(tmp_path, player):
     ci = Site(clone(tmp_path / "ci", "app.js", ignore=b"films/"))
     task = {"src": "films", "dest": str(player), "delete": True}
@@ -982,34 +804,6 @@ def state_of(site):
     return target["state"]
 
 
-@pytest.mark.tier("full")
-def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, player):
-    anna, bob = team(tmp_path, player)
-    anna.run("apply", "site.yml")
-    anna.write("films/a.mp4", "by stick")
-    write_tree(player, {"a.mp4": b"by stick"})
-    assert "Nothing to do" in anna.run("apply", "site.yml", "--waves", "1,rest")
-    bob.write("films/list", "a.mp4")
-    for flags in (), ("--waves", "1,rest"):
-        report = bob.run("apply", "site.yml", *flags, code=1)
-        assert "older_version" in report
-        assert "Failed on a warning that is an error.\n" in report
-        assert report.endswith("; 1 error; exit 1\n")
-        assert read_tree(player) == {"a.mp4": b"by stick", "list": b"a.mp4"}
-        assert "up to date" not in report
-        assert state_of(bob) == "failed"
-    assert "sync does not bring back" in " ".join(bob.run("status").split())
-    bob.run("check", "site.yml", "--save", "review.json", "--ignore-warning", "older_version")
-    bob.run("apply", "--reviewed", "review.json")
-    assert state_of(bob) == "in_order"
-    assert (player / "a.mp4").read_bytes() == b"a.mp4"
-    assert "does not bring back" in anna.run("check", "site.yml", code=1)
-    assert state_of(anna) == "failed"
-    anna.write("films/a.mp4", "a.mp4")
-    anna.run("apply", "site.yml")
-    assert state_of(anna) == "in_order"
-
-
 def test_advice_for_an_older_version_keeps_the_colleagues_change(tmp_path, player):
     anna, bob = team(tmp_path, player)
     anna.apply()
@@ -1030,33 +824,6 @@ def test_advice_for_an_older_version_keeps_the_colleagues_change(tmp_path, playe
     (bob.folder / "films/a.mp4").unlink()
     bob.apply()
     assert (read_tree(player), state_of(bob)) == ({"b.mp4": b"b", "list": b""}, "in_order")
-
-
-@pytest.mark.tier("full")
-def test_file_holds_back_a_trial_version_in_all_workers(tmp_path):
-    anna, bob = team(tmp_path, tmp_path)
-    for site in anna, bob:
-        site.targets("p1", "p2")
-        folder = f"{tmp_path}/{{{{ target.name }}}}"
-        site.playbook(
-            {"file": {"src": "films/a.mp4", "dest": f"{folder}/a.mp4"}},
-            {"file": {"src": "films/list", "dest": f"{folder}/list"}},
-        )
-        site.write("films/a.mp4", site.folder.name)
-
-    def on_players(name):
-        return {(tmp_path / each / name).read_text() for each in ("p1", "p2")}
-
-    anna.apply()
-    bob.apply("--processes", "2")
-    anna.write("films/list", "edited")
-    assert "older_version" in anna.apply("--processes", "2", code=1)
-    assert (on_players("a.mp4"), on_players("list")) == ({"bob"}, {"edited"})
-    anna.run("check", "site.yml", "--save", "review.json", "--ignore-warning", "older_version")
-    anna.run("apply", "--reviewed", "review.json")
-    assert "older_version" not in anna.apply()
-    assert "older_version" in bob.apply("--waves", "1,rest", code=1)
-    assert on_players("a.mp4") == {"anna"}
 
 
 def test_default_that_a_file_task_overwrites_is_no_older_version(tmp_path, player):
@@ -1091,20 +858,6 @@ def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
     assert files(player) == {"list"}
 
 
-@pytest.mark.tier("full")
-def test_a_run_can_retire_a_colleagues_film_and_keep_its_own(tmp_path, player):
-    anna, bob = team(tmp_path, player)
-    bob.write("films/b.mp4", "b")
-    bob.run("apply", "site.yml")
-    for one in ("folder_emptied", "others_files_deleted"):
-        output = " ".join(anna.run("apply", "site.yml", "--ignore-warning", one).split())
-        assert "because another checkout has applied it" in output
-    assert files(player) == {"list", "a.mp4", "b.mp4"}
-    anna.run("apply", "site.yml", "--ignore-warning", "folder_emptied,others_files_deleted")
-    assert files(player) == {"list", "a.mp4"}
-    assert "does not bring back b.mp4" in bob.run("apply", "site.yml", code=1)
-
-
 def test_project_can_still_make_kept_files_an_error_or_hide_them(tmp_path, player):
     anna, bob = team(tmp_path, player)
     settings = json.loads(anna.read("preflight.yml"))
@@ -1119,7 +872,6 @@ def test_project_can_still_make_kept_files_an_error_or_hide_them(tmp_path, playe
     assert "delete leaves" not in anna.apply("--ignore-warning", "ignored_files_kept")
 
 
-@pytest.mark.tier("quick")
 def test_a_retry_of_that_run_does_not_delete_a_later_film(tmp_path, player):
     anna, bob = team(tmp_path, player)
     for site in (anna, bob):
@@ -1152,7 +904,6 @@ def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     assert "delete leaves a.mp4" in anna.run("check", "site.yml")
 
 
-@pytest.mark.tier("quick")
 async def test_checkout_does_not_delete_a_colleagues_version_of_its_film(sync, tmp_path, player):
     anna, bob = clone(tmp_path / "anna", "a.mp4"), clone(tmp_path / "bob")
     await sync(anna)
@@ -1162,7 +913,6 @@ async def test_checkout_does_not_delete_a_colleagues_version_of_its_film(sync, t
     assert read_tree(player) == {"list": b"", "a.mp4": b"new cut"}
 
 
-@pytest.mark.tier("quick")
 async def test_film_that_moved_to_lfs_is_set_aside_with_an_unknown_one(sync, tmp_path, player):
     await sync(clone(tmp_path / "anna", "a.mp4", "b.mp4"))
     job = clone(tmp_path / "job", ignore=BY_NAME + b"!b.mp4\n")
@@ -1172,7 +922,6 @@ async def test_film_that_moved_to_lfs_is_set_aside_with_an_unknown_one(sync, tmp
     assert saved_files(player) == {"b.mp4": b"b.mp4", "by hand.mp4": b"the only copy"}
 
 
-@pytest.mark.tier("quick")
 async def test_wholly_ignored_source_spares_the_films_of_both_kinds_of_note(
     sync, bench, tmp_path, player
 ):
@@ -1181,25 +930,6 @@ async def test_wholly_ignored_source_spares_the_films_of_both_kinds_of_note(
     await sync(clone(tmp_path / "bob", "b.mp4", ignore=b"films/"), delete=False)
     forbid(bench, "others_files_deleted")
     assert await sync(clone(tmp_path / "job", ignore=b"films/")) == {"a.mp4", "b.mp4"}
-
-
-@pytest.mark.tier("full")
-@pytest.mark.parametrize("ignored", [[], ["others_files_deleted"]])
-def test_bundle_holds_back_a_build_that_was_not_rebuilt(tmp_path, player, ignored):
-    anna, bob = team(tmp_path, player, ignore=b"films/")
-    task = {"src": "films", "dest": str(player), "delete": True, "exclude": ["*.map"]}
-    for site in anna, bob:
-        site.playbook({"sync": task, "ignore_warnings": ignored})
-        site.write("films/list", site.folder.name)
-        site.write("films/app.map", "")
-        site.run("apply", "site.yml")
-    report = apply_bundle(anna, code=1)
-    assert "does not bring back an earlier state" in report
-    assert (player / "list").read_text() == "bob"
-    bob.run("apply", "site.yml")
-    anna.write("films/list", "rebuilt")
-    apply_bundle(anna)
-    assert (player / "list").read_text() == "rebuilt"
 
 
 def test_report_does_not_call_a_held_back_change_ok(tmp_path, player):

@@ -39,10 +39,9 @@ def owners(*paths):
     return {(path.lstat().st_uid, path.lstat().st_gid) for path in paths}
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", params={})
-@pytest.mark.tier("ci", params={"content": "x"})
-@pytest.mark.tier("ci", module="symlink")
+@pytest.mark.full_except(params={})
+@pytest.mark.full_except(params={"content": "x"})
+@pytest.mark.full_except(module="symlink")
 @needs_root
 @pytest.mark.parametrize(
     ("module", "key", "params"),

@@ -201,8 +201,7 @@ async def test_interrupted_upload_resumes_after_an_edit(bench, dest, task, monke
     assert sent == [31, 3]
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", seed=0)
+@pytest.mark.full_except(seed=0)
 @pytest.mark.parametrize("seed", range(8))
 async def test_kill_at_a_random_moment_leaves_whole_files(tools, bench, dest, task, seed):
     random, names = Random(seed), ["a", "b", "-n", "it's $x", "lib"]

@@ -164,8 +164,7 @@ def test_every_param_has_a_sample(module):
     )
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "assert", "symlink", "winget_package")
+@pytest.mark.full_except("assert", "symlink", "winget_package")
 @pytest.mark.parametrize("module", BUILTINS)
 async def test_every_form_of_a_value_gives_the_same_result(module, tmp_path, monkeypatch):
     builtin, valid = BUILTINS[module], samples(module)

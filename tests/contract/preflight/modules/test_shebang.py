@@ -36,7 +36,6 @@ def test_command_of_a_line(line: str, command: str | None) -> None:
     assert (shebang and " ".join(shebang.command())) == command
 
 
-@pytest.mark.tier("quick")
 async def test_bash_script_stops_at_the_first_failure(bench: Workbench) -> None:
     script = '#!/bin/bash\n[[ $1 == "a b" ]] && echo "grüße $A"\n(exit 3)\necho after'
     with pytest.raises(ModuleError, match="exit code 3"):

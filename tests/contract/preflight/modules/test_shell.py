@@ -47,7 +47,6 @@ async def test_creates_is_relative_to_working_dir(bench: Workbench) -> None:
     assert missing.needs_change
 
 
-@pytest.mark.tier("quick")
 async def test_unless_decides_whether_to_run(bench: Workbench) -> None:
     args: dict[str, object] = {
         "cmd": "sh",
@@ -81,7 +80,6 @@ async def test_a_failure_names_the_code_and_the_last_error_line(bench: Workbench
     assert caught.value.reason is Reason.MODULE_ERROR
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("cmd", "hint"),
     [

@@ -43,7 +43,7 @@ def task(src, dest):
     return {"src": "src", "dest": str(dest), "delete": True}
 
 
-@pytest.mark.tier("full", "False-remote_src")
+@pytest.mark.full_for("False-remote_src")
 @pytest.mark.parametrize("param", ["src", "remote_src"])
 @pytest.mark.parametrize("busybox", [False, pytest.param(True, marks=needs_busybox)])
 async def test_copies_and_repairs(bench, src, dest, param, busybox, monkeypatch):
@@ -100,7 +100,6 @@ async def test_links_are_never_followed(bench, src, dest, task):
     assert read_tree(outside) == {"precious": b"1"}
 
 
-@pytest.mark.tier("quick")
 async def test_refuses_dangerous_tasks(bench, src, dest, task, monkeypatch):
     write_tree(dest, {"film": b"1"})
     write_tree(bench.folder, {"hollow/inner": None, "linked": None, "home": None})
@@ -218,7 +217,6 @@ async def test_small_and_nested_file_systems(bench, src, dest, task):
         subprocess.run(["umount", "--lazy", disk], check=True)
 
 
-@pytest.mark.tier("quick", naming="fat")
 @pytest.mark.parametrize(
     ("naming", "names", "message"),
     [
@@ -405,7 +403,6 @@ async def test_dangling_link_in_the_source_is_named_as_one(bench):
         await bench.check("sync", src="films", dest=str(bench.folder / "player"))
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("params", "shown"),
     [({"mode": "0644"}, [("0600", "0644")]), ({"mode": "0600"}, []), ({}, [])],

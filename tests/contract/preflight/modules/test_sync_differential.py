@@ -34,8 +34,7 @@ def for_rsync(pattern):
     return anchor + re.sub(r"(?<![*[])\*(?!\*)", "**", pattern)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "0-small", "1-small", "2-small", "9-small", "0-wide", "1-wide")
+@pytest.mark.full_except("0-small", "1-small", "2-small", "9-small", "0-wide", "1-wide")
 @pytest.mark.skipif(not shutil.which("rsync"), reason="needs rsync")
 @pytest.mark.parametrize("shape", ["small", "wide"])
 @pytest.mark.parametrize("seed", range(INPUTS))
@@ -96,8 +95,7 @@ def permissions_in(root):
     return sorted(listing.split("\n\n"))
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "0", "13", "1", "2")
+@pytest.mark.full_except("0", "13", "1", "2")
 @pytest.mark.skipif(os.getuid() != 0 or not shutil.which("setfacl"), reason="needs root and acl")
 @pytest.mark.parametrize("seed", range(INPUTS))
 async def test_permissions_are_what_file_sets(bench, tmp_path, seed):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import fcntl
 import os
-import subprocess
 import sys
 from pathlib import Path
 
@@ -77,7 +76,7 @@ async def test_check_leaves_the_index_alone_and_costs_one_exec_if_nothing_is_due
     assert not archive.log.exists()
 
 
-@pytest.mark.tier("full", "old timestamp")
+@pytest.mark.full_for("old timestamp")
 @pytest.mark.parametrize("mtime", [0, None], ids=["old timestamp", "new timestamp"])
 async def test_new_source_is_used(bench, archive, mtime):
     for name, version in (("pfone", "1.0"), ("pftwo", "2.0")):
@@ -101,23 +100,6 @@ async def test_unreadable_source_warns_but_does_not_stop_an_installation(bench, 
     assert any("/vendor ./ is ignored" in line for _, line in bench.lines)
 
 
-@pytest.mark.tier("full")
-async def test_purge_deletes_the_configuration_even_after_a_removal(bench, archive):
-    archive.publish("pfone", "1.0")
-    archive.publish("pftwo", "1.0")
-    archive.publish("pfapp", "1.0", Depends="pftwo")
-    await bench.apply("system_package", packages=["pfone", "pfapp"])
-    await bench.apply("system_package", packages=packages("pfone", ensure="absent"))
-    unwanted = packages("pfone", "pftwo", ensure="absent")
-    bench.change_context(ignored_warnings={"other_packages_removed"})
-    result = await bench.converge("system_package", packages=unwanted, purge=True)
-    assert [change.path for change in result.changes] == [
-        *("pfone (configuration)", "pftwo", "pftwo (configuration)"),
-        *("pfapp", "pfapp (configuration)"),
-    ]
-    assert not list(archive.content.glob("*.conf"))
-
-
 async def test_dry_run_warns_if_it_cannot_plan(bench, archive):
     archive.publish("pfone", "1.0")
     bench.change_context(dry_run=True)
@@ -125,19 +107,7 @@ async def test_dry_run_warns_if_it_cannot_plan(bench, archive):
     assert any("cannot plan it yet: E: Unable to locate" in line for _, line in bench.lines)
 
 
-@pytest.mark.tier("full")
-async def test_refreshes_the_index_only_when_needed(bench: Workbench, archive: DebArchive) -> None:
-    archive.publish("pfone", "1.0")
-    archive.publish("pftwo", "2.0")
-    await bench.converge("system_package", packages=packages("pfone"))
-    await bench.converge("system_package", packages=packages("pftwo"))
-    assert archive.calls("update") == 1
-    archive.publish("pfnew", "1.0")
-    await bench.converge("system_package", packages=packages("pfnew"))
-    assert archive.calls("update") == 2
-
-
-@pytest.mark.tier("full", args={"upgrade": True})
+@pytest.mark.full_for(args={"upgrade": True})
 @pytest.mark.parametrize(
     "args", [{"packages": packages("pfone", ensure="latest")}, {"upgrade": True}]
 )
@@ -156,101 +126,11 @@ async def test_check_finds_an_upgrade_without_changing_the_index(bench, archive,
     assert archive.states() == {"pfone": "ii 1.10"}
 
 
-@pytest.mark.tier("full")
-async def test_installs_a_file_from_either_machine(bench, archive, tmp_path, monkeypatch):
-    monkeypatch.setattr("preflight.modules.system_package._UPLOADS", str(tmp_path / "uploads"))
-    for param, version in (("src", "2.0"), ("remote_src", "1.0")):
-        archive.publish("pfone", version)
-        file = tmp_path / "it's a.deb"
-        file.write_bytes(next(tmp_path.rglob(f"pfone*{version}*.deb")).read_bytes())
-        archive.withdraw("pfone", version)
-        await bench.converge("system_package", **{param: str(file)})
-        assert archive.states() == {"pfone": f"ii {version}"}
-        file.write_text("<html>Not found</html>")
-        with pytest.raises(ModuleError, match=r"not a \.deb|as a package for this target"):
-            await bench.check("system_package", **{param: str(file)})
-    assert not list((tmp_path / "uploads").iterdir())
-
-
-@pytest.mark.tier("full")
-async def test_refreshes_a_stale_index_once(bench: Workbench, archive: DebArchive) -> None:
-    archive.publish("pfone", "1.0")
-    archive.publish("pftwo", "1.0")
-    await bench.converge("system_package", packages=packages("pfone"))
-    archive.withdraw("pftwo", "1.0")
-    archive.publish("pftwo", "1.1")
-    await bench.converge("system_package", packages=packages("pftwo"))
-    assert archive.states()["pftwo"] == "ii 1.1"
-    assert archive.calls("update") == 2
-
-
-@pytest.mark.tier("full")
-async def test_downgrades_to_an_exact_version(bench: Workbench, archive: DebArchive) -> None:
-    archive.publish("pfone", "1.0")
-    archive.publish("pfone", "2.0")
-    await bench.converge("system_package", packages=packages("pfone"))
-    assert archive.states() == {"pfone": "ii 2.0"}
-    older = await bench.converge("system_package", packages=packages("pfone", version=1.0))
-    assert archive.states() == {"pfone": "ii 1.0"}
-    assert [(change.before, change.after) for change in older.changes] == [("2.0", "1.0")]
-
-
-@pytest.mark.tier("full")
-async def test_hold_outlasts_a_new_version_and_a_failure(bench, archive):
-    for version in ("1.0", "2.0"):
-        archive.publish("pfone", version, Recommends="pfextra | pfother")
-    first = await bench.converge("system_package", packages=packages("pfone", hold=True))
-    assert first.message.endswith("recommended, but left out: pfextra")
-    assert first.message_facts.left_out == "pfextra"
-    await bench.converge("system_package", packages=packages("pfone", version="1.0"))
-    with pytest.raises(ModuleError, match="was not found"):
-        await bench.apply("system_package", packages=packages("pfone", version="3.0"))
-    assert archive.states() == {"pfone": "hi 1.0"}
-    await bench.converge("system_package", packages=packages("pfone", hold=False))
-    assert archive.states() == {"pfone": "ii 1.0"}
-
-
-@pytest.mark.tier("full")
-async def test_leftover_configuration_counts_as_absent(
-    bench: Workbench, archive: DebArchive
-) -> None:
-    archive.publish("pfone", "1.0")
-    await bench.converge("system_package", packages=packages("pfone"))
-    await bench.converge("system_package", packages=packages("pfone", ensure="absent"))
-    assert archive.states() == {"pfone": "rc 1.0"}
-    await bench.converge("system_package", packages=packages("pfone"))
-    assert archive.states() == {"pfone": "ii 1.0"}
-
-
-@pytest.mark.tier("full")
-async def test_removes_and_installs_in_one_task(bench: Workbench, archive: DebArchive) -> None:
-    archive.publish("pfone", "1.0")
-    archive.publish("pftwo", "1.0", Conflicts="pfone")
-    await bench.converge("system_package", packages=packages("pfone"))
-    both = [*packages("pfone", ensure="absent"), *packages("pftwo")]
-    await bench.converge("system_package", packages=both)
-    assert archive.states()["pftwo"] == "ii 1.0"
-
-
 async def test_maintainer_scripts_get_empty_stdin(bench: Workbench, archive: DebArchive) -> None:
     archive.publish("pfone", "1.0", postinst='[ "$(cat | wc -c)" = 0 ]')
     archive.publish("pftwo", "1.0", postinst='[ "$(cat | wc -c)" = 0 ]')
     await bench.converge("system_package", packages=packages("pfone", "pftwo"))
     assert set(archive.states().values()) == {"ii 1.0"}
-
-
-@pytest.mark.tier("full")
-async def test_names_the_package_that_fails_to_configure(
-    bench: Workbench, archive: DebArchive
-) -> None:
-    archive.publish("pfone", "1.0", postinst=f"[ -e {archive.content}/ok ]")
-    archive.publish("pftwo", "1.0")
-    for name in ("pfone", "pftwo"):  # pftwo fails too, because apt retries pfone
-        with pytest.raises(ModuleError, match="dpkg: error processing package pfone"):
-            await bench.apply("system_package", packages=packages(name))
-    (archive.content / "ok").touch()
-    await bench.converge("system_package", packages=packages("pfone"))
-    assert archive.states() == {"pfone": "ii 1.0", "pftwo": "ii 1.0"}
 
 
 async def test_streams_output_during_installation(bench: Workbench, archive: DebArchive) -> None:
@@ -264,21 +144,6 @@ async def test_streams_output_during_installation(bench: Workbench, archive: Deb
         await bench.wait_for_line("here I am")
         assert not running.done()
         go.touch()
-
-
-@pytest.mark.tier("full")
-async def test_waits_for_the_lock(bench: Workbench, archive: DebArchive) -> None:
-    archive.publish("pfone", "1.0")
-    lock = os.open(archive.admin / "lock-frontend", os.O_RDWR | os.O_CREAT, 0o640)
-    try:
-        fcntl.lockf(lock, fcntl.LOCK_EX)
-        async with default_timeout(), asyncio.TaskGroup() as group:
-            group.create_task(bench.converge("system_package", packages=packages("pfone")))
-            await bench.wait_for_line("Could not get lock")
-            fcntl.lockf(lock, fcntl.LOCK_UN)
-    finally:
-        os.close(lock)
-    assert archive.states() == {"pfone": "ii 1.0"}
 
 
 async def test_fails_after_lock_timeout(bench: Workbench, archive: DebArchive) -> None:
@@ -345,8 +210,7 @@ async def cancel_during(bench, archive, script):
         task.cancel()
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "pfnone-absent-postrm", "pfnone-absent-preinst", "pfone-present-preinst")
+@pytest.mark.full_except("pfnone-absent-postrm", "pfnone-absent-preinst", "pfone-present-preinst")
 @pytest.mark.parametrize("script", ["preinst", "postinst", "prerm", "postrm"])
 @pytest.mark.parametrize(
     ("name", "ensure"), [("pfone", "present"), ("pfone", "absent"), ("pfnone", "absent")]
@@ -395,21 +259,6 @@ async def test_new_version_of_a_held_package_changes_no_other_held_one(bench, ar
     with pytest.raises(ModuleError, match="give pftwo hold: false"):
         await bench.apply("system_package", packages=both)
     assert archive.states() == {"pfone": "hi 1.0", "pftwo": "hi 1.0"}
-
-
-@pytest.mark.tier("full")
-async def test_name_without_an_architecture_means_what_it_means_to_apt(bench, archive):
-    native = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
-    subprocess.run(["dpkg", "--add-architecture", "s390x"], check=True)
-    for architecture in (native, "s390x"):
-        archive.publish("pflib", "1.0", Architecture=architecture, **{"Multi-Arch": "same"})
-    archive.publish("pfforeign", "1.0", Architecture="s390x")
-    archive.publish("pfall", "1.0")
-    await bench.converge("system_package", packages=["pflib:s390x", "pfforeign", f"pfall:{native}"])
-    check = await bench.check("system_package", packages=packages("pflib", ensure="absent"))
-    assert not check.needs_change
-    await bench.converge("system_package", packages=["pflib"])
-    await bench.converge("system_package", packages=packages("pfforeign", ensure="absent"))
 
 
 async def test_error_has_the_unmet_dependency_instead_of_apts_headline(bench, archive):

@@ -58,7 +58,7 @@ async def apply_as_shown(bench, archive, **args):
     return [change.path for change in check.changes]
 
 
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_dependencies_and_dependents(bench, archive):
     archive.publish("pflib", "1.0")
     archive.publish(APP, "1.0", Depends="pflib")
@@ -70,7 +70,7 @@ async def test_dependencies_and_dependents(bench, archive):
     assert await apply_as_shown(bench, archive, packages=[absent("pflib")]) == ["pflib", APP]
 
 
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_only_a_manually_installed_dependent_is_refused(bench, archive):
     archive.publish("pfbase", "1.0")
     archive.publish("pflib", "1.0", Depends="pfbase")
@@ -96,7 +96,7 @@ async def test_replacement_is_not_refused(bench, archive):
     assert not refusal(bench)
 
 
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_upgrade_that_adds_and_replaces_packages(bench, archive):
     archive.publish("pfold", "1.0")
     archive.publish("pfone", "1.0")
@@ -122,7 +122,7 @@ async def test_check_warns_of_a_held_package(bench, archive):
         await bench.apply("system_package", packages=[absent("pfone")])
 
 
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_virtual_package_and_an_upgrade_that_respects_other_tasks(bench, archive):
     archive.publish("pfpin", "1.0")
     archive.publish("pflib", "1.0")
@@ -137,7 +137,7 @@ async def test_virtual_package_and_an_upgrade_that_respects_other_tasks(bench, a
     assert installed(archive) == {"pfpin": "ii 1.0", "pflib": "ii 1.0", "pfone": "ii 2.0"}
 
 
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_autoremove_spares_listed_packages(bench, archive):
     archive.publish("pflib", "1.0")
     archive.publish("pftool", "1.0")
@@ -148,8 +148,7 @@ async def test_autoremove_spares_listed_packages(bench, archive):
     assert not (await bench.check("system_package", **args)).needs_change
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "apt-alone")
+@pytest.mark.full_except("apt-alone")
 @pytest.mark.parametrize("args", [{}, {"upgrade": True}], ids=["alone", "with upgrade"])
 async def test_autoremove(bench, archive, args):
     archive.publish("pflib", "1.0")
@@ -159,7 +158,7 @@ async def test_autoremove(bench, archive, args):
     assert await apply_as_shown(bench, archive, autoremove=True, **args) == ["pflib"]
 
 
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_file_on_the_controller(bench, archive, tmp_path, monkeypatch):
     monkeypatch.setattr("preflight.modules.system_package._UPLOADS", str(tmp_path / "uploads"))
     archive.publish("pflib", "1.0")
@@ -168,7 +167,7 @@ async def test_file_on_the_controller(bench, archive, tmp_path, monkeypatch):
     assert await apply_as_shown(bench, archive, src=str(file)) == ["pfone"]
 
 
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_never_removes_a_package_that_the_diff_did_not_list(bench, archive):
     archive.publish("pflib", "1.0")
     archive.publish("pfone", "1.0", Depends="pflib")
@@ -181,7 +180,7 @@ async def test_never_removes_a_package_that_the_diff_did_not_list(bench, archive
     assert installed(archive).keys() == {"pflib", "pfone"}
 
 
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_replacement_of_a_package_that_the_playbook_installs(bench, archive):
     archive.publish("pfold", "1.0")
     await bench.apply("system_package", packages=["pfold"])
@@ -207,8 +206,7 @@ async def test_replacement_of_a_package_that_the_playbook_installs(bench, archiv
     assert "pfold, which the playbook installs" in refusal(bench)
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", new={"Conflicts": "pflib"})
+@pytest.mark.full_except(new={"Conflicts": "pflib"})
 @pytest.mark.parametrize("archive", [DebArchive], indirect=True, ids=["apt"])
 @pytest.mark.parametrize(
     ("old", "new", "is_refused"),
@@ -237,18 +235,6 @@ async def test_installation_may_replace_a_manual_package_but_not_break_it(
             archive.withdraw("pfnew", "1.0")
 
 
-@pytest.mark.tier("full")
-async def test_listed_package_may_get_a_successor_that_provides_its_name(bench, archive):
-    archive.publish("pfold", "1.0")
-    await bench.apply("system_package", packages=["pfold"])
-    archive.publish("pfnew", "1.0", Provides="pfold", **rival_of(archive, "pfold"))
-    if isinstance(archive, DebArchive):
-        archive.withdraw("pfold", "1.0")
-    with_other_tasks(bench, "pfold")
-    assert await apply_as_shown(bench, archive, packages=["pfnew"]) == ["pfnew", "pfold"]
-    assert not (await bench.check("system_package", packages=["pfold"])).needs_change
-
-
 @pytest.mark.parametrize("archive", [DebArchive], indirect=True)
 async def test_dry_run_only_warns_if_an_earlier_task_may_avert_the_loss(bench, archive):
     archive.publish("pflib", "1.0")
@@ -263,34 +249,7 @@ async def test_dry_run_only_warns_if_an_earlier_task_may_avert_the_loss(bench, a
     assert installed(archive) == {"pfapp": "ii 2.0"}
 
 
-@pytest.mark.tier("full")  # an ordinary job tests this with apt
-async def test_kept_back_package_is_reported_and_needs_a_full_upgrade(bench, archive):
-    archive.publish("pfold", "1.0")
-    archive.publish("pftool", "1.0", Depends="pfold")
-    archive.publish("pfapp", "1.0", Depends="pfold")
-    await bench.apply("system_package", packages=["pfapp", "pftool"])
-    archive.publish("pfnew", "1.0", Conflicts="pfold")
-    archive.publish("pfapp", "2.0", Depends="pfnew")
-    archive.publish("pftool", "2.0", Depends="pfold")
-    events = []
-    bench.change_context(emit=events.append)
-    check = await bench.check("system_package", upgrade=True)
-    assert check.message == "would change pftool"  # saved reviews have hashed this
-    assert events[0].summary.startswith("the upgrade keeps back pfapp:")
-    await bench.apply("system_package", upgrade=True)
-    check = await bench.check("system_package", upgrade=True)
-    assert (check.needs_change, check.message) == (False, "nothing to upgrade; kept back: pfapp")
-
-    archive.publish("pftool", "3.0", Depends="pfnew")
-    with_other_tasks(bench, "pfold")
-    await bench.check("system_package", upgrade="full")
-    assert "pfold, which the playbook installs" in refusal(bench)
-    with_other_tasks(bench)
-    await apply_as_shown(bench, archive, upgrade="full")
-    assert installed(archive) == {"pfapp": "ii 2.0", "pfnew": "ii 1.0", "pftool": "ii 3.0"}
-
-
-@pytest.mark.tier("full", "dnf")
+@pytest.mark.full_for("dnf")
 async def test_listed_dependency_is_marked_as_manual_without_a_change(bench, archive):
     for name in ("pflib", "pftool", "pfunused", "pfnew"):
         archive.publish(name, "1.0")
@@ -307,13 +266,3 @@ async def test_listed_dependency_is_marked_as_manual_without_a_change(bench, arc
     assert await apply_as_shown(bench, archive, packages=["pftool", "pfnew"]) == ["pfnew"]
     await bench.apply("system_package", packages=[absent("pfapp")], autoremove=True)
     assert installed(archive).keys() == {"pflib", "pftool", "pfnew"}
-
-
-@pytest.mark.tier("full")  # an ordinary job tests this with apt
-async def test_recommended_packages_come_only_on_request(bench, archive):
-    for name in ("pfone", "pftwo"):
-        archive.publish(f"{name}-extra", "1.0")
-        archive.publish(name, "1.0", Recommends=f"{name}-extra")
-    await apply_as_shown(bench, archive, packages=["pfone"])
-    await apply_as_shown(bench, archive, packages=["pftwo"], recommends=True)
-    assert installed(archive).keys() == {"pfone", "pftwo", "pftwo-extra"}

@@ -125,8 +125,7 @@ async def test_short_film_is_staged_after_a_cut(bench, task, cut_once, monkeypat
     assert (bench.folder / "dest/new.mp4").read_bytes() == FILM
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "archive-unrelated", "file-touch", "sync-append")
+@pytest.mark.full_except("archive-unrelated", "file-touch", "sync-append")
 @pytest.mark.parametrize("edit", ["append", "overwrite", "touch", "replace", "unrelated"])
 @pytest.mark.parametrize("module", ["sync", "file", "archive"])
 async def test_source_that_is_being_written_does_not_go_live(

@@ -133,8 +133,8 @@ def acl_after_chmod(path, mode):
     return getfacl(twin)
 
 
-@pytest.mark.tier("full", mode="0775")
-@pytest.mark.tier("full", mode="0600", tools="busybox")
+@pytest.mark.full_for(mode="0775")
+@pytest.mark.full_for(mode="0600", tools="busybox")
 @pytest.mark.parametrize("write", [write_by_script, write_by_sync, write_in_python])
 @pytest.mark.parametrize("tools", ["gnu", "busybox"])
 @pytest.mark.parametrize("mode", ["0600", "0640", "0775"])
@@ -147,7 +147,7 @@ async def test_a_mode_does_to_an_acl_what_chmod_does(bench, path, monkeypatch, w
     assert (path.read_text(), getfacl(path), os.listdir(path.parent)) == ("new", expected, ["f"])
 
 
-@pytest.mark.tier("full", group=33)
+@pytest.mark.full_for(group=33)
 @pytest.mark.parametrize("module", ["file", "download", "sync", "directory"])
 @pytest.mark.parametrize("group", [None, pytest.param(33, marks=needs_root)])
 @pytest.mark.parametrize("content", ["old", "new"])

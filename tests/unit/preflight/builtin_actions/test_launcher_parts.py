@@ -1,6 +1,5 @@
 """The parts of the Linux launcher say what they set, and reach a target as they are."""
 
-import json
 import re
 from pathlib import Path
 
@@ -10,7 +9,6 @@ from preflight.module_support.paths.inspection import MAX_SHOWN_BYTES
 from preflight.parsing.nested import texts_in
 from preflight.project.actions import find_action
 from preflight.project.playbook.inlined_scripts import read_action_source
-from tests.support.command import preflight
 
 ACTION = find_action("preflight/linux-desktop", Path())
 PARTS = sorted(ACTION.parent.glob("preflight-app/*.sh"))
@@ -42,18 +40,3 @@ def test_the_joined_script_is_no_template() -> None:
     assert script.endswith("\nesac\n")
     assert "{{" not in script
     assert len(script.encode()) <= MAX_SHOWN_BYTES, "a diff would show only its checksum"
-
-
-@pytest.mark.tier("ci")
-def test_a_check_does_not_quote_the_launcher_of_a_waiting_step(tmp_path: Path) -> None:
-    tasks = [
-        {"shell": {"cmd": "true"}, "register": "first"},
-        {"uses": "preflight/linux-desktop", "when": "first.stdout == 'yes'"},
-    ]
-    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
-    (tmp_path / "site.yml").write_text(json.dumps({"tasks": tasks}))
-    outcome = preflight(tmp_path, "check", "site.yml")
-    assert outcome.code == 0, outcome
-    (record,) = tmp_path.glob(".preflight/runs/*/events.ndjson")
-    assert "write /usr/local/bin/preflight-app" in record.read_text("utf-8")
-    assert "own-health" not in record.read_text("utf-8")

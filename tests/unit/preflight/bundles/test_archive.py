@@ -19,8 +19,6 @@ from preflight.bundles.writer import write_bundle
 from preflight.errors import ConfigError
 from preflight.system import packed
 
-pytestmark = pytest.mark.tier("ci")
-
 
 def stage(path, files, *, system="linux", sign_with=None):
     manifest = Manifest(
@@ -142,7 +140,6 @@ def test_path_traversal_is_refused(tmp_path, name):
     assert not list((tmp_path / "out").iterdir())
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     "manifest",
     [
@@ -197,7 +194,6 @@ def test_bundle_larger_than_the_free_space_is_refused(tmp_path):
         unpacked(path, tmp_path / "out")
 
 
-@pytest.mark.tier("quick")
 def test_signature_identifies_the_signer(tmp_path):
     for name in ("anna", "other"):
         key = ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / name]
@@ -237,7 +233,6 @@ def test_full_disk_error_names_the_bundle(tmp_path):
     assert not list(tmp_path.iterdir())
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("alphabet", [256, 2], ids=["stored", "compressed"])
 def test_packed_file_reads_and_seeks_like_the_original(tmp_path, monkeypatch, alphabet):
     monkeypatch.setattr("preflight.bundles.reader._BLOCK_BYTES", 1000)

@@ -10,10 +10,7 @@ from preflight.engine.process_count import process_count
 from preflight.request import Request
 from tests.support import forced_workers
 
-pytestmark = [
-    pytest.mark.tier("ci"),
-    pytest.mark.skipif(forced_workers.VARIABLE in os.environ, reason="workers are forced"),
-]
+pytestmark = pytest.mark.skipif(forced_workers.VARIABLE in os.environ, reason="workers are forced")
 
 DOWNLOAD = {"url": "http://127.0.0.1/film", "dest": "/srv/film"}
 
@@ -100,7 +97,6 @@ def test_match_exec_keeps_its_targets_in_one_process(count, tmp_path, host, expe
     assert count() == expected
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(("dependencies", "expected"), [(["requests"], 1), ([], 2)])
 def test_one_process_installs_the_dependencies_of_a_plugin(count, tmp_path, dependencies, expected):
     plugin = tmp_path / "plugins/preflight-plugin-cms"

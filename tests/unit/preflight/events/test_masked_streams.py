@@ -25,8 +25,6 @@ from preflight.run.task.output import TaskOutputBuffer
 from tests.support.events import Recorder
 from tests.support.waiting import yield_to_loop
 
-pytestmark = pytest.mark.tier("ci")
-
 ENCODINGS: dict[str, Callable[[str], str]] = {
     "plain": str,
     "quoted": shlex.quote,
@@ -129,7 +127,6 @@ def test_no_part_of_a_secret_leaks_with_any_chunking(seed: int) -> None:
         assert not known & windows(shown.replace(MASK, "\0")), (name, secret, shown)
 
 
-@pytest.mark.tier("quick")
 async def test_line_ending_in_a_secret_prefix_is_held_back(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

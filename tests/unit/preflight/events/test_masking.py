@@ -27,8 +27,6 @@ from preflight.events.masking import MASK, Secrets
 from preflight.templating.filters import FILTERS
 from preflight.text import escape_controls
 
-pytestmark = pytest.mark.tier("ci")
-
 CANARY = 'c4n\'ry "$HOME" \\ pä/ss+w=rd; 秘密'
 KEY = "-----BEGIN KEY-----\nAAAAbbbbCCCCdddd\n  EEEEffffGGGG+/hh\n-----END KEY-----\n"
 

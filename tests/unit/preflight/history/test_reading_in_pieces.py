@@ -131,8 +131,6 @@ class Project:
 
 
 @pytest.mark.parametrize("seed", range(40))
-@pytest.mark.tier("ci")
-@pytest.mark.tier("quick", "0", "1", "2", "3")
 def test_any_pauses_give_the_history_of_one_reading(tmp_path, monkeypatch, seed):
     chance, project = random.Random(seed), Project(tmp_path)
     lock = target_history.file_lock

@@ -12,8 +12,6 @@ from preflight.interfaces.resources import path_resource
 from preflight.module_support.paths.inspection import PathState
 from preflight.run.inputs.path_marks import marks_left, marks_watched
 
-pytestmark = pytest.mark.tier("ci")
-
 
 @pytest.mark.parametrize(
     ("verb", "changed", "later", "expected"),
@@ -110,7 +108,6 @@ def test_the_file_system_agrees_with_the_rules(verb, tmp_path):
     assert observed == predicted
 
 
-@pytest.mark.tier("quick")
 def test_marks_tell_the_status_exactly_what_the_rule_says():
     paths = ["/a", "/a/b", "/a/b/c", "/a/bc", "C:\\A", "c:/a/B"]
     changes = product(["writes", "replaces", "deletes"], paths)

@@ -69,7 +69,6 @@ def generate(rng, text):
     return {**edit, "match": match}, numbers[0 if match == "first" else -1] + set_line
 
 
-@pytest.mark.tier("ci")
 @pytest.mark.skipif(sys.platform != "linux", reason="needs GNU sed")
 def test_agrees_with_sed():
     rng = random.Random(1)

@@ -15,8 +15,6 @@ from preflight.modules import screen
 from preflight.request import Request
 from tests.support.modules import workbench
 
-pytestmark = pytest.mark.tier("ci")
-
 SIZE = (640, 360)
 
 
@@ -140,7 +138,6 @@ async def test_like_fails_other_pages_even_on_the_same_background(judge):
     assert await judge(start_page(), pictures=pictures) == ""
 
 
-@pytest.mark.tier("quick")
 async def test_like_reports_the_closest_picture_and_another_resolution(judge):
     picture = with_box(page("white", size=(1280, 720)), (200, 200, 599, 399), "red")
     quarter = with_box(page("white"), (100, 100, 149, 199), "red")
@@ -158,7 +155,6 @@ async def test_one_frame_must_pass_all_rules(judge):
     assert await judge(*map(welcome, "1234"), motion=True, **rules) == ""
 
 
-@pytest.mark.tier("quick", "1  -the screen did not move for 3 frames")
 @pytest.mark.parametrize(
     ("shown", "complaint"),
     [

@@ -237,10 +237,3 @@ def test_values_are_counted_while_parsing(monkeypatch):
     assert parse_source("a.yml", f"[{'1,' * 999}]").data == [1] * 999
     with pytest.raises(ConfigError, match=r"a\.yml.*limit of 1,000 keys and values: split it"):
         parse_source("a.yml", f"[{'1,' * 1000} }} the parser never gets to this mistake")
-
-
-@pytest.mark.tier("full")
-def test_inventory_of_100_000_hosts_is_within_the_limit():
-    host = "- {name: pc%d, address: a, port: 22, groups: [a, b], vars: {a: 1, b: 2, c: 3}}\n"
-    text = "hosts:\n" + "".join(host % number for number in range(100_000))
-    assert len(parse_source("hosts.yml", text).data["hosts"]) == 100_000

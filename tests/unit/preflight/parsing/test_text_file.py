@@ -11,8 +11,6 @@ from preflight.modules import BUILTINS
 from preflight.project.inventory.loader import find_project
 from tests.support.playbooks import load_playbook
 
-pytestmark = pytest.mark.tier("ci")
-
 TEXT = "name: Müller\ntasks:\n  - name: eins\n    shell: {cmd: echo}\n"
 
 

@@ -15,8 +15,6 @@ from preflight.events import TargetInfo
 from preflight.plugins.protocol import initialize_params, read_handshake
 from tests.support.nested import LEAVES, nested
 
-pytestmark = pytest.mark.tier("ci")
-
 values = nested([*LEAVES, math.nan, -math.inf])
 names = st.sampled_from(
     [

@@ -6,8 +6,6 @@ import pytest
 
 from preflight.plugins.schema import InvalidSchemaError, Schema
 
-pytestmark = pytest.mark.tier("ci")
-
 _SCHEMA: dict[str, object] = {
     "$schema": "https://json-schema.org/draft/2020-12/schema",
     "type": "object",
@@ -56,7 +54,6 @@ def test_suggests_a_similar_name() -> None:
     assert errors == ["at /sizes: unknown; did you mean 'size'?"]
 
 
-@pytest.mark.tier("quick")
 def test_explains_the_matching_any_of_branch() -> None:
     screen = {"type": "object", "required": ["name"], "properties": {"name": {"type": "string"}}}
     optional_screen = {"anyOf": [{"$ref": "#/$defs/Screen"}, {"type": "null"}]}
@@ -68,7 +65,6 @@ def test_explains_the_matching_any_of_branch() -> None:
     ]
 
 
-@pytest.mark.tier("quick")
 def test_lone_template_matches_any_type() -> None:
     size = {"type": "object", "properties": {"size": {"type": "integer"}}}
     schema = Schema(
@@ -111,7 +107,6 @@ def test_rejects_excessive_nesting() -> None:
         Schema(deep)
 
 
-@pytest.mark.tier("quick")
 def test_braces_in_a_pattern_are_literal() -> None:
     schema = Schema({"type": "object", "properties": {"p": {"pattern": "-{d}"}}})
     assert not schema.violations({"p": "pc-{d}"})
@@ -124,7 +119,6 @@ def test_slow_pattern_times_out() -> None:
     assert "takes more than" in errors
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("rule", "given", "sent"),
     [

@@ -115,7 +115,6 @@ def test_reads_powershell(script, name):
     assert blank_name(script, "", powershell=True) == name
 
 
-@pytest.mark.tier("ci")
 @pytest.mark.parametrize("ignored", [[], ["blank_path"]])
 def test_item_of_a_loop_is_refused_unless_the_task_allows_it(tmp_path, ignored):
     (video := tmp_path / "m/shop/a.mp4").parent.mkdir(parents=True)
@@ -133,7 +132,6 @@ def test_item_of_a_loop_is_refused_unless_the_task_allows_it(tmp_path, ignored):
     assert (outcome.code, video.exists()) == ((0, False) if ignored else (1, True))
 
 
-@pytest.mark.tier("ci")
 @pytest.mark.parametrize(
     ("keys", "flags", "code"),
     [({}, [], 2), ({"when": "room"}, [], 0), ({"tags": ["clear"]}, ["--skip-tags", "clear"], 0)],

@@ -15,8 +15,6 @@ from preflight.secrets.former import MAX_VALUES, copies_in, keep_copy
 from preflight.secrets.prompts import no_prompt
 from preflight.secrets.store import SecretStore
 
-pytestmark = pytest.mark.tier("ci")
-
 OWN, OTHER = pyrage.x25519.Identity.generate(), pyrage.x25519.Identity.generate()
 OLD, NEW = "Walrus-77", "Seal-88"
 
@@ -52,7 +50,6 @@ def test_encrypt_keeps_the_old_value_masked(site):
     assert masked_by_a_run(site, OLD, NEW) == [OLD, NEW]
 
 
-@pytest.mark.tier("quick")
 def test_edit_keeps_the_old_value_masked(site):
     store(site).change("db", NEW.encode(), OLD.encode())
     assert masked_by_a_run(site, OLD, NEW) == [OLD, NEW]
@@ -103,7 +100,6 @@ def test_a_value_can_be_replaced_without_its_key_and_stays_masked(site):
     assert masked_by_a_run(site, OLD) == [OLD]
 
 
-@pytest.mark.tier("quick")
 def test_rekey_closes_the_controller_s_copies_to_a_removed_colleague(site):
     store(site).add("db", NEW.encode(), recipients=[str(OTHER.to_public())])
     masked_by_a_run(site)
@@ -121,7 +117,6 @@ def test_a_project_without_a_key_is_told_how_to_create_one(tmp_path):
         store(tmp_path).add("sudo", b"x")
 
 
-@pytest.mark.tier("quick")
 def test_copies_of_one_secret_do_not_push_out_those_of_another(tmp_path):
     for name in ["wifi", *["db"] * (MAX_VALUES + 1)]:
         (tmp_path / f"{name}.age").write_text(name)

@@ -14,8 +14,6 @@ from preflight.request import Request
 from preflight.secrets.usage import UsageScanner, decrypt_plan_secrets, secret_files
 from preflight.validation.readable_secrets import world_readable_warnings
 
-pytestmark = pytest.mark.tier("ci")
-
 NAMES = "a b c my-db"
 
 
@@ -180,7 +178,6 @@ def test_warning_follows_a_secret_into_an_action(tmp_path: Path) -> None:
     assert actual.file.endswith("action.yml")
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("where", ["task", "host"])
 def test_reference_is_an_error_in_a_project_without_secrets(tmp_path: Path, where: str) -> None:
     passwords = {"task": "x", "host": "x", where: "secret:db"}

@@ -13,8 +13,6 @@ from preflight.project.settings import SecretFile, SecretsConfig
 from preflight.secrets.vault import MAX_BYTES, Vault
 from tests.support.secret_project import encrypt, make_key
 
-pytestmark = pytest.mark.tier("ci")
-
 
 @pytest.fixture
 def vault(tmp_path: Path) -> Vault:

@@ -13,8 +13,6 @@ from preflight.events.masking import MASK
 from preflight.request import Request
 from preflight.secrets.whole_playbook import mask_playbook_secrets
 
-pytestmark = pytest.mark.tier("ci")
-
 ALL = {"a", "b", "c"}
 IDENTITY = pyrage.x25519.Identity.generate()
 IDLE = {"tags": ["idle"], "shell": {"cmd": "true"}}
@@ -114,7 +112,6 @@ def test_key_and_later_secrets_are_masked_in_events_logs_and_workers(tmp_path, m
     assert set(logged) == set(in_worker) == {str(IDENTITY), "value-of-a", "value-of-b"}
 
 
-@pytest.mark.tier("quick")
 def test_missing_key_is_a_warning_if_the_run_needs_no_secret(tmp_path):
     ready = prepared(tmp_path, echo("secret:a"))
     (tmp_path / "key").unlink()
@@ -134,7 +131,6 @@ DERIVATIONS = {
 }
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("name", DERIVATIONS)
 def test_what_a_filter_makes_of_a_secret(tmp_path, name):
     source, expression = DERIVATIONS[name]
@@ -144,7 +140,6 @@ def test_what_a_filter_makes_of_a_secret(tmp_path, name):
     assert masked(ready) == {"b"}
 
 
-@pytest.mark.tier("quick")
 def test_binary_secret_is_masked_as_a_plugin_receives_it(tmp_path):
     ready = prepared(tmp_path, echo("secret:a"))
     (tmp_path / "a").write_bytes(pyrage.encrypt(b"\xff\xfe" * 9, [IDENTITY.to_public()]))

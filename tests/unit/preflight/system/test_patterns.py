@@ -23,7 +23,6 @@ def test_pattern_is_compiled_only_when_used():
         pattern.search("")
 
 
-@pytest.mark.tier("ci")
 def test_each_lazy_pattern_of_the_source_compiles():
     """An import does not reveal a mistake in one."""
     compiled = []

@@ -18,8 +18,6 @@ from tests.support.fake_plugin import is_alive, session_of
 from tests.support.loop import in_loop
 from tests.support.waiting import TIMEOUT_S, default_timeout
 
-pytestmark = pytest.mark.tier("ci")
-
 
 def shell(script: str) -> Process:
     return Process(["sh", "-c", script])
@@ -156,7 +154,6 @@ async def test_kill_all_kills_every_unreaped_child() -> None:
         assert process.returncode == -signal.SIGKILL
 
 
-@pytest.mark.tier("quick")
 @in_loop
 async def test_failure_to_watch_a_child_is_raised(
     monkeypatch: pytest.MonkeyPatch,

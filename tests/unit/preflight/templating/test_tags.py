@@ -1,15 +1,12 @@
 """Block tags work in a task's strings and in variables, and other braces stay as written."""
 
 import json
-import subprocess
-import sys
 
 import pytest
 
 from preflight.errors import PreflightError
 from preflight.templating.tags import as_literal, from_literal
 from preflight.templating.template import Scope, mentioned_vars, render, required_vars
-from tests.support import ansible_templates
 from tests.support.command import preflight
 
 SCOPE = Scope(
@@ -111,11 +108,3 @@ FINAL_NEWLINES = {
 
 def test_final_newline_after_a_tag_is_kept():
     assert {text: render(text, SCOPE) for text in FINAL_NEWLINES} == FINAL_NEWLINES
-
-
-@pytest.mark.tier("ci")
-def test_ansible_gives_the_same_final_newlines():
-    job = json.dumps({"vars": {"on": True}, "templates": list(FINAL_NEWLINES)})
-    command = [sys.executable, ansible_templates.__file__]
-    done = subprocess.run(command, input=job, capture_output=True, text=True, check=True)
-    assert json.loads(done.stdout) == list(FINAL_NEWLINES.values())

@@ -13,8 +13,6 @@ from preflight.engine.validation import param_errors
 from preflight.errors import ConfigError
 from preflight.request import Request
 
-pytestmark = pytest.mark.tier("ci")
-
 
 def validation_errors(folder: Path, playbook: str) -> list[str]:
     """Return the playbook's problems, each with the line of its task."""

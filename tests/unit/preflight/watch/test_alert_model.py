@@ -4,7 +4,6 @@ import os
 from contextlib import suppress
 from dataclasses import dataclass
 
-import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
@@ -12,8 +11,6 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 from preflight.watch.outbox import DeliveryError, deliver
 from preflight.watch.problems import QUIET_PASSES
 from tests.support.alerts import Passes, observe, offline
-
-pytestmark = pytest.mark.tier("ci")
 
 NAMES = ["k0", "k1", "k2", "k3", "k4", "k5"]
 names = st.sampled_from(NAMES)

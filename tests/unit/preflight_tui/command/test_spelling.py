@@ -8,8 +8,6 @@ from preflight_tui.command.parser import build_parser, parse
 from preflight_tui.command.registry import COMMANDS
 from preflight_tui.command.spelling import SpellingError, spell_out
 
-pytestmark = pytest.mark.tier("ci")
-
 # A released flag must not lose this protection. A new one needs no entry.
 SAFEGUARD_FLAGS = {
     "--allow-empty",

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
-import psutil
 import pytest
 
 from preflight import __version__
@@ -14,8 +12,6 @@ from preflight.engine.workers.cluster import assign_by_site, connect, site_warni
 from preflight.errors import ConfigError
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host
-from tests.support.command import gone
-from tests.support.waiting import wait_until
 from tests.support.wsman.tls import Authority
 
 
@@ -57,15 +53,6 @@ async def test_incompatible_machine_reports_the_reason(
 ) -> None:
     assert message in await relay.begin("x", version, folder, 1.0)
     assert await relay.receive("x") is None
-
-
-@pytest.mark.tier("ci")
-async def test_idle_relay_stops_its_worker(tmp_path: Path) -> None:
-    before = set(psutil.Process().children())
-    assert await relay.begin("x", __version__, str(tmp_path), 0.01) == ""
-    (worker,) = set(psutil.Process().children()) - before
-    await asyncio.to_thread(wait_until, lambda: gone([worker.pid]))
-    assert await relay.end("x") == "exited (status 0)"
 
 
 async def test_error_names_each_invalid_certificate(tmp_path: Path) -> None:

@@ -38,8 +38,6 @@ from preflight.warnings.policy import WarningPolicy
 from tests.support.folders import write_tree
 from tests.support.modules import workbench
 
-pytestmark = pytest.mark.tier("ci")
-
 THEIRS = FileHistory("v1", "colleague")
 DOUBTFUL = FileHistory(is_doubtful=True)
 

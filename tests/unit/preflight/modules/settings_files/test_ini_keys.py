@@ -175,8 +175,7 @@ def random_lines(rng):
                 yield (), rng.choice(["", f"#{name}=1", "; [a]", "  "])
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("quick", seed=0)
+@pytest.mark.full_except(seed=0)
 @pytest.mark.parametrize("seed", range(20))
 def test_file_parses_to_the_old_values_plus_the_edit_and_other_lines_keep_their_bytes(seed):
     rng = random.Random(seed)

@@ -177,8 +177,7 @@ def random_edit(rng):
     return values, [key for key in keys if key[0] not in values]
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("quick", seed=0)
+@pytest.mark.full_except(seed=0)
 @pytest.mark.parametrize("seed", range(20))
 def test_file_parses_to_the_old_values_plus_the_edit(seed):
     rng = random.Random(seed)
@@ -193,8 +192,7 @@ def test_file_parses_to_the_old_values_plus_the_edit(seed):
             assert new.count("<") == text.count("<")  # the comments
 
 
-@pytest.mark.tier("full")
-@pytest.mark.tier("quick", seed=0)
+@pytest.mark.full_except(seed=0)
 @pytest.mark.parametrize("seed", range(20))
 def test_other_lines_keep_their_bytes(seed):
     """A file that a program has written looks as if that program had made the edit."""

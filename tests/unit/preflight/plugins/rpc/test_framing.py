@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import itertools
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from preflight.plugins.rpc.framing import HEAD_BYTES, Framer, Oversize
-
-pytestmark = pytest.mark.tier("ci")
 
 LIMIT = 20
 

@@ -16,8 +16,6 @@ from preflight.plugins.rpc.state import LargeMessage, StateMachine, Violation
 from tests.support.loop import in_loop
 from tests.support.waiting import default_timeout, yield_to_loop
 
-pytestmark = pytest.mark.tier("ci")
-
 PIPE_BYTES = 64 * 1024
 
 
@@ -127,7 +125,6 @@ async def test_abandoned_calls_are_forgotten() -> None:
         assert link.handler.events == []
 
 
-@pytest.mark.tier("quick")
 @in_loop
 async def test_requests_of_the_peer_are_answered_once() -> None:
     async with wire() as link:
@@ -163,7 +160,6 @@ async def test_cancel_jumps_the_queue_between_frames() -> None:
         link.peer.abandon(call)
 
 
-@pytest.mark.tier("quick")
 @in_loop
 async def test_cancel_withdraws_an_unsent_request() -> None:
     async with wire() as link:
@@ -222,7 +218,6 @@ async def test_eof_fails_pending_calls_after_the_last_frame() -> None:
         assert link.peer.closed == "it closed its stdout"
 
 
-@pytest.mark.tier("quick")
 @in_loop
 async def test_write_error_closes_after_draining_input() -> None:
     async with wire() as link:
@@ -282,7 +277,6 @@ async def test_handler_exception_becomes_an_error_response() -> None:
         assert link.handler.events[-1] == ("request", 8, "m")
 
 
-@pytest.mark.tier("quick")
 @in_loop
 async def test_warns_about_size_in_both_directions() -> None:
     async with wire(limit=100) as link:

@@ -24,8 +24,6 @@ from preflight.plugins.rpc.state import (
     describe_too_large,
 )
 
-pytestmark = pytest.mark.tier("ci")
-
 LIMIT = 200
 
 MIB = 1024 * 1024
@@ -132,7 +130,6 @@ def test_duplicate_in_flight_is_refused_and_the_id_is_free_afterwards() -> None:
     assert isinstance(machine.receive(encode_line(id=7, method="m"))[0], Request)
 
 
-@pytest.mark.tier("quick")
 def test_unsolicited_response_is_a_violation_but_a_late_one_is_not() -> None:
     machine = with_pending_calls(2)
     machine.abandon(1)
@@ -180,7 +177,6 @@ def test_broken_answer_fails_its_call() -> None:
     assert isinstance(machine.receive(b'{"id":1,\n')[0], Violation)
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("line", "kinds", "pending"),
     [
@@ -215,7 +211,6 @@ def test_oversized_response_to_an_abandoned_call_is_ignored() -> None:
     assert machine.pending == (1, 3)
 
 
-@pytest.mark.tier("quick")
 def test_oversized_line_does_not_fail_later_calls() -> None:
     machine = StateMachine(limit=LIMIT)
     machine.receive(b'{"x":"')

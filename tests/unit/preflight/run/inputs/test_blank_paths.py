@@ -1,15 +1,11 @@
 """A blank variable in the path of a task that deletes."""
 
-import json
-
 import pytest
 
 from preflight.modules import BUILTINS
 from preflight.templating.blank_parts import blank_part
 from preflight.templating.scope import Scope
 from preflight.templating.template import render
-from tests.support.command import preflight
-from tests.support.folders import read_tree, write_tree
 
 VARS = {
     "room": None,
@@ -81,62 +77,3 @@ def test_source_decides_what_is_deleted(module, param, deleting):
     effects, args = BUILTINS[module].effects, {param: "/from", "dest": "/to"}
     assert "/from" in effects({**args, deleting: True}).deleting_paths
     assert effects(args).deleting_paths == []
-
-
-def write_project(folder, task, room):
-    action = {
-        "name": "clear",
-        "inputs": {"path": {"type": "string"}},
-        "tasks": [{"directory": {"path": "{{ path }}", "ensure": "absent"}}],
-    }
-    hosts = [{"name": "here", "transport": "local"}]
-    variables = {"media": str(folder / "m/media"), "room": room}
-    documents = {
-        "preflight.yml": {"inventory": {"hosts": hosts}},
-        "actions/clear/action.yml": action,
-        "site.yml": {"vars": variables, "tasks": [{"name": "Videos", **task}]},
-    }
-    files = {name: json.dumps(data).encode() for name, data in documents.items()}
-    write_tree(folder, {**files, "films/new": b"", "m/media/shop/a.mp4": b"only copy"})
-
-
-PATH = "{{ media }}/{{ room }}"
-REMOVE_ITEM = {"directory": {"path": "{{ item }}", "ensure": "absent"}}
-
-
-@pytest.mark.tier("ci")
-@pytest.mark.parametrize(
-    "task",
-    [
-        {"sync": {"src": "films", "dest": PATH, "delete": True}},
-        {"sync": {"src": "films/{{ room }}", "dest": "{{ media }}", "delete": True}},
-        {"uses": "clear", "with": {"path": PATH}},
-        {**REMOVE_ITEM, "for_each": ["{{ media }}/old", PATH]},
-    ],
-    ids=["sync", "source", "action", "loop"],
-)
-@pytest.mark.parametrize("room", [None, "{{ facts.hostname[:0] }}"], ids=["known", "from-a-fact"])
-def test_blank_variable_deletes_nothing(tmp_path, task, room):
-    write_project(tmp_path, task, room)
-    outcome = preflight(tmp_path, "apply", "site.yml")
-    assert outcome.code != 0
-    assert "room is blank" in outcome.out + outcome.err
-    assert read_tree(tmp_path / "m/media") == {"shop": None, "shop/a.mp4": b"only copy"}
-    assert (preflight(tmp_path, "validate", "site.yml").code != 0) == (room is None)
-
-
-@pytest.mark.tier("ci")
-@pytest.mark.parametrize(
-    "task",
-    [
-        {"sync": {"src": "films", "dest": "{{ media }}/{{ room | default('') }}", "delete": True}},
-        {"sync": {"src": "films/{{ room | default('') }}", "dest": "{{ media }}", "delete": True}},
-        {"sync": {"src": "films/{{ room }}", "dest": PATH}},
-        {"directory": {"path": PATH, "ensure": "absent"}, "when": "room"},
-    ],
-    ids=["optional", "optional-source", "no-deletion", "skipped"],
-)
-def test_harmless_blank_variable_is_allowed(tmp_path, task):
-    write_project(tmp_path, task, None)
-    outcome = preflight(tmp_path, "apply", "site.yml")
-    assert outcome.code == 0, outcome

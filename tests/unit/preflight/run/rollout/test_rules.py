@@ -11,7 +11,6 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
@@ -44,8 +43,6 @@ from preflight.run.runner import Runner, RunOptions
 from tests.support.events import Recorder
 from tests.support.runner_harness import RootTarget
 from tests.support.waiting import default_timeout
-
-pytestmark = pytest.mark.tier("ci")
 
 NAMES = ["k0", "k1", "k2", "k3", "k4"]
 HOSTS = [Host(name=name, transport="local") for name in NAMES]

@@ -1,8 +1,6 @@
 """The undocumented parts of pywinrm that the adapter relies on."""
 
-import re
 from contextlib import closing
-from pathlib import Path
 
 import requests
 
@@ -32,10 +30,3 @@ def test_pywinrm_uses_our_session_and_timeouts(tmp_path, monkeypatch):
         (False, (10, 110), "application/soap+xml"),
         (False, (10, 110), "multipart/encrypted"),
     ]
-
-
-def test_only_the_adapter_imports_more_than_pywinrms_exceptions():
-    adapter = Path(client.__file__)
-    pattern = re.compile(rb"^\s*(from|import) winrm(?!\.exceptions)", re.MULTILINE)
-    sources = adapter.parents[2].rglob("*.py")
-    assert [path for path in sources if pattern.search(path.read_bytes())] == [adapter]

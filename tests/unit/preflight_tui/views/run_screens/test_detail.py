@@ -13,7 +13,7 @@ from preflight_tui.views.run_screens.task_tree import task_lines
 from preflight_tui.views.run_screens.unfinished import has_unfinished
 from preflight_tui.views.text.cells import cell_width
 from preflight_tui.views.text.parts import text_of
-from tests.unit.preflight_tui.views.test_store import store_from
+from tests.unit.preflight_tui.views.ci.test_store import store_from
 
 
 @pytest.mark.parametrize("status", ["changed", "failed", "ignored", "cancelled"])

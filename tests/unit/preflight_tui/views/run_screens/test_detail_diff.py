@@ -18,7 +18,7 @@ from preflight_tui.views.logs.log import LogReader
 from preflight_tui.views.run_screens.detail import MAX_DIFF_LINES, task_diff
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.parts import text_of
-from tests.unit.preflight_tui.views.test_store import store_from
+from tests.unit.preflight_tui.views.ci.test_store import store_from
 
 NAMES = ["ok", "changed", "skipped", "failed", "broken", "check", "apply", "waiting"]
 

@@ -6,7 +6,7 @@ from preflight.events import TaskProgress, TransferProgress
 from preflight_tui.command.shared.formats.event_text import TextView
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.run_screens.detail import status_text
-from tests.unit.preflight_tui.views.test_store import store_from
+from tests.unit.preflight_tui.views.ci.test_store import store_from
 
 
 @pytest.mark.parametrize(

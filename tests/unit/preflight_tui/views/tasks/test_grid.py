@@ -8,7 +8,7 @@ from preflight.events import TargetStarted
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.tasks.grid import Grid
 from preflight_tui.views.tasks.states import State
-from tests.unit.preflight_tui.views.test_store import store_from
+from tests.unit.preflight_tui.views.ci.test_store import store_from
 
 NAMES = ["folder", "slides", "player", "copy", "restart"]
 

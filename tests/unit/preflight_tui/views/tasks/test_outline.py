@@ -8,7 +8,7 @@ from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.states import State
 from preflight_tui.views.text.parts import text_of
 from tests.support.tree import tree
-from tests.unit.preflight_tui.views.test_store import store_from
+from tests.unit.preflight_tui.views.ci.test_store import store_from
 
 
 def tree_lines(store: Store, row: int = 0) -> list[str]:

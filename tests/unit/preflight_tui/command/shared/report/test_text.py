@@ -26,14 +26,11 @@ from preflight.request import Request
 from preflight_tui.command.shared.formats.review import markdown_sink
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
-from preflight_tui.views.review.markdown import MAX_CHARS, markdown
 from preflight_tui.views.run_screens.summary import exit_summary, result_lines
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
 from preflight_tui.views.text.command_line import Invocation
 from preflight_tui.views.text.parts import text_of
-
-pytestmark = pytest.mark.tier("ci")
 
 FLEET = [f"kiosk-{number:03}" for number in range(200)]
 
@@ -171,7 +168,6 @@ def test_a_transferred_file_has_its_size_and_no_digest():
     ]
 
 
-@pytest.mark.tier("quick")
 def test_an_action_says_what_it_found_and_why_it_waits():
     actions = [PlannedAction(key=name, name=name, uses="preflight/x") for name in ("Git", "Screen")]
     step = {"target": "a", "name": "Sync /co", "module": "shell"}
@@ -197,7 +193,6 @@ def test_an_action_says_what_it_found_and_why_it_waits():
     ]
 
 
-@pytest.mark.tier("quick")
 def test_a_shortened_diff_still_shows_what_differs():
     def diff(before, after):
         changes = [Change(path="/page", before=before, after=after)]
@@ -209,7 +204,6 @@ def test_a_shortened_diff_still_shows_what_differs():
     assert diff("old\n" * 30, "new\n" * 30) == [*["-old"] * 4, more, *["+new"] * 4, more]
 
 
-@pytest.mark.tier("quick")
 def test_output_that_differs_is_shown_with_its_machines():
     failure = {"task": "t", "status": "failed", "error": "Aborted (exit code 1)"}
     failure["error_parts"] = ErrorParts(cause="Aborted", ending="exit code 1")
@@ -233,7 +227,6 @@ def failed_with(target, cause, *later):
     )
 
 
-@pytest.mark.tier("quick")
 def test_different_complaints_after_the_same_error_are_different_causes():
     later = {"a": "error: no branch", "b": "12:00:01 error: bad C", "c": "12:00:02 error: bad C"}
     events = [failed_with(name, "old.pid: not found", line, name) for name, line in later.items()]
@@ -242,7 +235,6 @@ def test_different_complaints_after_the_same_error_are_different_causes():
     assert problem.causes[1].shared_text.endswith("(exit code 1); later: error: no branch")
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize("line", ["copied {} files", "error: bad token={}"])
 def test_data_and_credentials_after_an_error_do_not_split_a_group(line):
     events = [failed_with(name, "denied", line.format(ord(name))) for name in "ab"]
@@ -250,7 +242,6 @@ def test_data_and_credentials_after_an_error_do_not_split_a_group(line):
     assert [cause.shared_text for cause in problem.causes] == ["denied (exit code 1)"]
 
 
-@pytest.mark.tier("quick")
 def test_closing_lines_that_differ_only_in_incidentals_are_shown_once():
     folders = {"a": "yHZw5D1Ho5", "b": "oAKyUBbrS8", "c": "QfozuevpRS"}
     events = [
@@ -261,7 +252,6 @@ def test_closing_lines_that_differ_only_in_incidentals_are_shown_once():
     assert lines == ["    | at /tmp/…/app.js", "    | Node.js v20", ""]
 
 
-@pytest.mark.tier("quick")
 def test_the_causes_that_are_left_out_name_their_machines_and_the_command():
     events = [failed_with(name, f"got {ord(name)}") for name in "abcdef"]
     lines = report_with_advice(collect(list("abcdef"), events, mode="apply"), 1)
@@ -342,20 +332,6 @@ def test_a_task_that_waits_for_many_only_counts_them():
     assert report(collect(["a"], [event]))[1] == "    after 32 earlier tasks: would run x"
 
 
-@pytest.mark.tier("full")
-def test_markdown_fits_a_comment_with_many_machines_or_many_tasks():
-    wide = [changed(name, f"{name[::-1]}" * 8000) for name in FLEET[:30]]
-    long = [changed(FLEET[0], "new\n", f"task {number}") for number in range(2000)]
-    for events, note in ((wide, "each has its own values"), (long, "for which there is no room")):
-        differences = collect(FLEET, events, in_full=True).differences
-        text = markdown("site", differences)
-        assert len(text) <= MAX_CHARS
-        assert "Add `-v`" in text
-        assert note in text
-        assert text.count("```") % 2 == 0
-        assert markdown("site", differences, in_full=True).count("```diff") == len(events)
-
-
 @pytest.mark.parametrize(
     ("uncertain", "other", "text"),
     [(0, 0, "About 2.0 MB"), (10**6, 0, "At most 2.0 MB"), (0, 10**6, "At most 3.0 MB")],
@@ -369,7 +345,6 @@ def test_an_estimate_is_close_only_if_little_is_unknown(uncertain, other, text):
     assert f"{text} to send (" in report(collect(["a", "b"], events, mode="check"))[-1]
 
 
-@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("mode", "status", "to_update", "text"),
     [

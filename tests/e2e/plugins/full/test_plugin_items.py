@@ -1,0 +1,80 @@
+"""The expensive tests of ``../test_plugin_items.py``."""
+
+import json
+import random
+
+import pytest
+
+from tests.e2e.plugins.test_plugin_items import START, note_changed_items, project, setting, uses
+from tests.support.probe_plugin import events, probe, run, write
+
+
+@pytest.mark.parametrize(
+    ("plugin", "flags"), [("recheck", ()), ("own checks", ("--processes", "2")), ("unbatched", ())]
+)
+def test_loop_ends_like_separate_tasks(tmp_path, plugin, flags):
+    choose, tasks, cases = random.Random(plugin).choice, [], range(24)
+    for case in cases:
+        retries = choose([0, 0, 1])  # a failure would make such a loop wait
+        values, needs = ([0, 1], [""]) if retries else ([0, 1, 1, 2], ["", "", "a", "b"])
+        items = [[choose("ab"), choose(values), choose(needs)] for _ in range(choose(range(1, 9)))]
+        loop = {"for_each": items, "concurrency": choose([1, 4]), "retries": retries}
+        on = "target.name == '{}'".format
+        tasks += [setting(tmp_path / f"loop{case}", "{{ item }}", when=on("loop"), **loop)]
+        tasks += [setting(tmp_path / f"apart{case}", item, when=on("apart")) for item in items]
+    project(tmp_path, *({**task, "ignore_errors": True} for task in tasks), plugin=plugin)
+    outcome = run(tmp_path, "apply", *flags)
+
+    def ends(kind, target):
+        return [
+            (end["status"], end.get("error"), end["status"] == "changed" and end["changes"])
+            for end in events(outcome, kind)
+            if end["target"] == target and end["status"] != "skipped"
+        ]
+
+    assert bool(uses(outcome, "recheck")) == (plugin != "unbatched")
+    expected = ends("task_finished", "apart")
+    assert {status for status, *_ in expected} == {"ok", "changed", "ignored"}
+    assert ends("item_finished", "loop") == expected
+    for case in cases:
+        assert (tmp_path / f"loop{case}").read_text() == (tmp_path / f"apart{case}").read_text()
+
+
+@pytest.mark.parametrize("plugin", ["own batches", "older"])
+def test_items_that_come_together_leave_the_state_of_separate_tasks(tmp_path, plugin):
+    choose, tasks, expected = random.Random(plugin).choice, [], {}
+    for case in range(40):
+        items = [[choose("ab"), choose([0, 1, 1, 2, 3]), ""] for _ in range(choose(range(1, 9)))]
+        items += [[key, choose([0, 1, 3]), ""] for key in "ab"]  # a failed item promises no state
+        path = tmp_path / f"loop{case}"
+        tasks.append(setting(path, "{{ item }}", for_each=items, ignore_errors=True))
+        expected[path] = json.loads(START) | {key: value for key, value, _ in items}
+    project(tmp_path, *tasks, plugin=plugin)
+    run(tmp_path, "apply", "-t", "loop")
+    assert {path: json.loads(path.read_text()) | {"log": ""} for path in expected} == expected
+
+
+def test_items_whose_turn_never_came_are_not_changed_for_a_handler(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    loop = {"name": "Set", "for_each": [0, 1, 2], "register": "r"}
+    note = note_changed_items(on_change="Set")
+    hang = "ctx.wait(300) and ctx.raise_if_cancelled()"
+    started = probe("CheckResult(False)", name="Start the plugin")
+    write(
+        tmp_path, started, probe("CheckResult({{ item }} == 1)", hang, timeout="3s", **loop), note
+    )
+    run(tmp_path)
+    write(tmp_path, started, probe("CheckResult(False)", **loop), note)
+    assert events(run(tmp_path), "task_finished")[-1]["message"] == "-x-"
+
+
+def test_timeout_in_a_recheck_batch_keeps_the_finished_items(tmp_path):
+    (tmp_path / "preflight.yml").write_text("{}")
+    apply = "ctx.wait(300) and ctx.raise_if_cancelled() if {{ item }} == 2 else ApplyResult()"
+    started = probe("CheckResult(False)", name="Start the plugin")
+    write(tmp_path, started, probe(apply=apply, for_each=[0, 1, 2, 3], timeout="3s"))
+    outcome = run(tmp_path)
+    statuses = [end["status"] for end in events(outcome, "item_finished")]
+    assert statuses == ["changed", "changed", "cancelled", "cancelled"]
+    end = events(outcome, "task_finished")[-1]
+    assert (end["status"], end["reason"], uses(outcome, "recheck")) == ("failed", "timeout", 1)

@@ -1,0 +1,9 @@
+"""The expensive tests of ``../test_silent_plugin.py``."""
+
+from tests.e2e.plugins.test_silent_plugin import site as site
+
+
+def test_verify_names_the_script_that_got_an_empty_answer(site):
+    output = site.run("plugin", "verify", "mute", "--params", '{"key": "k"}', code=1)
+    assert "ValueError: bad k" in output
+    assert "--answers" in output

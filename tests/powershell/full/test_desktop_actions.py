@@ -1,0 +1,110 @@
+"""The expensive tests of ``../test_desktop_actions.py``."""
+
+import pytest
+import yaml
+
+from preflight.errors import ModuleError
+from preflight.templating.scope import Scope
+from preflight.templating.template import evaluate_condition, render
+from tests.powershell.test_desktop_actions import ACTIONS, apply_action, tasks_of
+from tests.powershell.test_desktop_actions import pytestmark as pytestmark
+from tests.support.windows.machine import CONTROL_KEY
+
+
+async def test_debloat_writes_telemetry_under_its_policy_key(bench, machine):
+    await apply_action(bench, "debloat")
+    policy = r"HKEY_LOCAL_MACHINE\SOFTWARE\Policies\Microsoft\Windows\DataCollection"
+    assert machine["registry"][policy] == {"AllowTelemetry": ["DWord", 0]}
+
+
+async def test_power_action_lets_a_woken_machine_stay_awake(bench, machine):
+    inputs = yaml.safe_load((ACTIONS / "windows-power/action.yml").read_text())["inputs"]
+    scope = Scope(vars={name: spec.get("default") for name, spec in inputs.items()})
+    tasks = tasks_of("windows-power")
+    fast_startup = tasks["Turn Fast Startup off"]
+    assert evaluate_condition(fast_startup["when"], scope)
+    await bench.converge("registry", **fast_startup["registry"])
+    power = machine["registry"][rf"{CONTROL_KEY}\Session Manager\Power"]
+    assert power == {"HiberbootEnabled": ["DWord", 0]}
+    await bench.converge(
+        "power_plan", **render(tasks["Set up the power plan"]["power_plan"], scope)
+    )
+    unattended = r"238c9fa8-0aad-41ed-83f4-97be242c8f20\7bc4a2f9-d8fc-4469-b07b-33eb785aaca0"
+    timeouts = [values for key, values in machine["registry"].items() if key.endswith(unattended)]
+    assert timeouts == [{"ACSettingIndex": ["DWord", 0], "DCSettingIndex": ["DWord", 0]}]
+
+
+async def test_switched_off_settings_are_not_written_but_taken_back(bench, machine):
+    inputs = yaml.safe_load((ACTIONS / "windows-quiet-mode/action.yml").read_text())["inputs"]
+    all_off = {name: False for name, spec in inputs.items() if spec.get("default") is True}
+    assert await apply_action(bench, "windows-quiet-mode", **all_off) == []
+    written = await apply_action(bench, "windows-quiet-mode")
+    removed = await apply_action(bench, "windows-quiet-mode", **all_off)
+    assert written
+    assert [(change.path, change.after) for change in removed] == [
+        (change.path, None) for change in written
+    ]
+
+
+def plan_values(machine, setting):
+    (values,) = (values for key, values in machine["registry"].items() if setting in key)
+    return values["ACSettingIndex"][1], values["DCSettingIndex"][1]
+
+
+async def test_devices_and_the_power_button_change_only_when_asked(bench, machine):
+    settings = ("48e6b7a6", "12bbebe6", "7648efa3")
+    await apply_action(bench, "windows-power")
+    assert not [setting for setting in settings if setting in str(machine["registry"])]
+    for awake, button, expected in [
+        (True, "shut_down", [(0, 0), (0, 0), (3, 3)]),
+        (False, "nothing", [(1, 1), (0, 2), (0, 0)]),
+    ]:
+        inputs = {"keep_usb_awake": awake, "keep_network_awake": awake, "power_button": button}
+        await apply_action(bench, "windows-power", wifi={"stdout": "present"}, **inputs)
+        assert await apply_action(bench, "windows-power") == []
+        assert [plan_values(machine, setting) for setting in settings] == expected
+
+
+async def test_system_sounds_are_silenced_and_restored(bench, machine):
+    event = r"HKEY_CURRENT_USER\AppEvents\Schemes\Apps\.Default\DeviceConnect\.Current"
+    windows = r"HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Windows\CurrentVersion"
+    startup = {
+        rf"{windows}\Authentication\LogonUI\BootAnimation": "DisableStartupSound",
+        rf"{windows}\EditionOverrides": "UserSetting_DisableStartupSound",
+    }
+    for disable, file in [(True, ""), (False, r"%SystemRoot%\media\Windows Hardware Insert.wav")]:
+        await apply_action(bench, "windows-quiet-mode", disable_system_sounds=disable)
+        assert machine["registry"][event] == {"": ["ExpandString", file]}
+        for key, name in startup.items():
+            assert machine["registry"][key] == ({name: ["DWord", 1]} if disable else {})
+
+
+def script_task(path, **env):
+    text = (ACTIONS / path).read_text()
+    return {"script": text, "check_script": text, "args": ["change"], "env": env}
+
+
+async def test_startup_repair_is_skipped_and_restored(bench, machine):
+    machine["boot_options"] = usual = {"recoveryenabled": "Yes"}
+    skipping = {"recoveryenabled": "No", "bootstatuspolicy": "IgnoreAllFailures"}
+    for skip, options in [("yes", skipping), ("no", usual)]:
+        task = script_task("windows-machine/startup-repair.ps1", SKIP_REPAIR=skip)
+        await bench.converge("powershell", **task)
+        assert machine["boot_options"] == options
+
+
+async def test_refused_boot_option_fails(bench, machine):
+    machine["faults"] = {"denied": ["bootstatuspolicy"]}
+    task = script_task("windows-machine/startup-repair.ps1", SKIP_REPAIR="yes")
+    with pytest.raises(ModuleError, match="Elementdaten"):
+        await bench.apply("powershell", **task)
+
+
+async def test_adapters_stay_awake_and_keep_wake_on_lan(bench, machine):
+    saving = ("LAN [1]|*EEE", "USB|*SelectiveSuspend")
+    others = {"LAN [1]|*WakeOnMagicPacket": "1", "LAN [1]|AdvancedEEE": "1"}
+    machine["adapters"] = dict.fromkeys(saving, "1") | others
+    for awake, value in [("yes", "0"), ("no", "1")]:
+        task = script_task("windows-power/adapters.ps1", STAY_AWAKE=awake)
+        await bench.converge("powershell", **task)
+        assert machine["adapters"] == dict.fromkeys(saving, value) | others
