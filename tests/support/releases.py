@@ -31,6 +31,7 @@ COMMITS = {
 }
 _ALL_COMMITS = {"0.4.0": "368f33d", **COMMITS}  # the first lacks what most tests need
 PREVIOUS = [*COMMITS][-1]
+OLDEST_COMMIT, NEWEST_COMMIT = COMMITS["0.7.0"], COMMITS[PREVIOUS]
 _MAIN = "from preflight_tui.__main__ import main_headless; raise SystemExit(main_headless())"
 
 

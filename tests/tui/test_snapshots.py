@@ -13,14 +13,22 @@ from screenshots.shots import SHOTS, capture, create_app
 
 PINNED = {"textual": "8.2.8", "rich": "15.0.0"}
 MISMATCHED = {name: version(name) for name, pinned in PINNED.items() if version(name) != pinned}
+IN_FOUR_VARIANTS = ("cancelling", "capabilities", "output", "plugins", "wire")
 
 pytestmark = [
     pytest.mark.skipif(bool(MISMATCHED), reason=f"snapshots need {PINNED}, found {MISMATCHED}"),
 ]
 
 
+# The other two variants of these scenes have both sizes and both themes.
+@pytest.mark.full_for(*(f"{scene}-160x45-light" for scene in IN_FOUR_VARIANTS))
+@pytest.mark.full_for(*(f"{scene}-80x24-dark" for scene in IN_FOUR_VARIANTS))
 @pytest.mark.full_for(
+    "grid-120x35",
     "home-add",
+    "home-fleet-24-120x35",
+    "home-fleet-3-120x35",
+    "home-plain-fleet-120x35",
     "home-fleet-200-120x35",
     "home-fleet-200-80x24",
     "home-log-medium",

@@ -21,6 +21,8 @@ from tests.support.command import preflight
 from tests.support.disk import full_disk
 from tests.support.pages import ROOT
 
+pytestmark = pytest.mark.xdist_group("zipapp")  # build it once
+
 
 @pytest.fixture(scope="module")
 def engine(tmp_path_factory):

@@ -16,6 +16,8 @@ from preflight.project.playbook.inlined_scripts import read_action_source
 from tests.support.command import preflight
 from tests.support.pages import PAGES, blocks
 
+pytestmark = pytest.mark.xdist_group("schemas")  # print them once
+
 KEYS = {"tasks": "playbook", "inputs": "action", "inventory": "config"}
 
 

@@ -8,6 +8,8 @@ import pytest
 
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.xdist_group("broken-targets")  # apply the first version once
+
 SHOW = {"name": "Show", "file": {"dest": "{{ screen }}", "content": "{{ page }} {{ style }}"}}
 ROLLOUT = {"waves": 1, "soak": 0}
 HEALTH = [

@@ -11,6 +11,8 @@ from tests.support.command import environment, preflight
 from tests.support.releases import Release
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.xdist_group("two-controllers")  # compile the releases once
+
 WAVES = ("--waves", "1,rest", "--soak", "0")
 HEALTH = [sh("! grep -qs bad {{ target.name }}.title {{ target.name }}.page")]
 

@@ -8,6 +8,8 @@ import pytest
 from preflight.records import run_folders
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.xdist_group("open-halts")  # halt once
+
 WAVES = "--waves", "1,rest", "--soak", "1ms"
 PAGE = {"name": "Page", "tags": "page", "file": {"dest": "{{ at }}.page", "content": "{{ page }}"}}
 SETTING = {"name": "Setting", "file": {"dest": "{{ at }}", "content": "{{ setting }}"}}

@@ -15,7 +15,10 @@ from tests.support.jobs import JOBS, needs_sandbox, run_job
 from tests.support.preloaded import HEADLESS
 from tests.support.releases import Release
 
-pytestmark = needs_sandbox
+pytestmark = [
+    needs_sandbox,
+    pytest.mark.xdist_group("own-accounts"),  # compile the release once
+]
 
 SCRIPTS = Path(__file__).with_name("own_accounts")
 COUNT_ROUND_TRIPS = """

@@ -18,6 +18,8 @@ from tests.support.folders import read_tree, write_tree
 from tests.support.releases import Release
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.xdist_group("mixed-releases")  # compile each release once
+
 TODAY = "today"
 
 

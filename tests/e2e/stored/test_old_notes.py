@@ -22,7 +22,7 @@ from preflight.engine.preparation import prepare
 from preflight.request import Request
 from preflight.run.link.protocol import SOCKET_NAME
 from tests.support.folders import write_tree
-from tests.support.releases import COMMITS
+from tests.support.releases import COMMITS, NEWEST_COMMIT, OLDEST_COMMIT
 from tests.support.site import Site
 
 PROJECT = Path(__file__).with_name("rollout_0c8820c") / "project"
@@ -60,6 +60,7 @@ def test_records_are_listed_and_replayed(site, stored):
     assert "halted  in wave 1: b is unhealthy" in site.run("replay", "halted", code=1)
 
 
+@pytest.mark.full_except(OLDEST_COMMIT, NEWEST_COMMIT)
 def test_records_say_where_the_rollout_stopped(site, stored, monkeypatch):
     monkeypatch.chdir(site.folder)
     restore(site, stored, "records")
@@ -81,6 +82,8 @@ def test_due_handler_runs(site, stored, part):
     assert site.read("restarted") == ""
 
 
+@pytest.mark.full_except(stored=OLDEST_COMMIT)
+@pytest.mark.full_except(stored=NEWEST_COMMIT)
 @pytest.mark.parametrize("part", ["records", "notes"])
 def test_fix_goes_to_the_broken_target_first(site, stored, part):
     restore(site, stored, part)
@@ -101,6 +104,7 @@ def test_plain_apply_is_refused_until_a_rollout_has_closed_the_halt(site, stored
     assert site.read("c") == "good"
 
 
+@pytest.mark.full_except(OLDEST_COMMIT, NEWEST_COMMIT)
 def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site, stored):
     restore(site, stored, "notes")
     with socket.socket() as closed:

@@ -21,7 +21,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.folders import read_tree, write_tree
-from tests.support.releases import COMMITS
+from tests.support.releases import COMMITS, NEWEST_COMMIT, OLDEST_COMMIT
 from tests.support.site import Site
 
 PROJECT = Path(__file__).with_name("roles_0c8820c") / "project"
@@ -99,6 +99,9 @@ def test_review_applies(site):
     assert read_tree(site.folder / "out") == RESTARTED
 
 
+@pytest.mark.full_except(stored=OLDEST_COMMIT)
+@pytest.mark.full_except(stored=NEWEST_COMMIT)
+@pytest.mark.full_except(task="Declared")
 @as_root
 @pytest.mark.parametrize("task", ["base/Banner", "signage/Credits", "Declared"])
 def test_review_refuses_an_edit(site, task):

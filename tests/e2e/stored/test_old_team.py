@@ -18,7 +18,7 @@ import pytest
 
 from tests.support.folders import read_tree, write_tree
 from tests.support.isolation import is_isolated
-from tests.support.releases import COMMITS
+from tests.support.releases import COMMITS, NEWEST_COMMIT, OLDEST_COMMIT
 from tests.support.site import Site
 
 PROJECT = Path(__file__).with_name("team_0c8820c") / "project"
@@ -128,6 +128,7 @@ def test_memory_lets_a_checkout_delete_the_film_that_it_has_applied(clone):
     assert read_tree(clone.films).keys() == {"a.mp4", "playlist"}
 
 
+@pytest.mark.full_except(OLDEST_COMMIT, NEWEST_COMMIT)
 def test_dates_in_note_and_memory_no_longer_decide(clone):
     clone.restore_memory()
     write_tree(clone.folder / "films", {"a.mp4": b"trial", "b.mp4": b"bee"})

@@ -9,6 +9,8 @@ from tests.support.command import preflight
 from tests.support.probe_plugin import events, write
 from tests.support.releases import Release
 
+pytestmark = pytest.mark.xdist_group("plugin-messages")  # compile the release once
+
 # A setting differs until this process has applied it.
 SETTINGS = """
     done = {"unchanged"}

@@ -16,6 +16,8 @@ from tests.support.site import Site, sh
 from tests.support.ssh_fixtures import servers as servers
 from tests.support.sshd import sshd
 
+pytestmark = pytest.mark.xdist_group("stores-0.17")  # compile the release once
+
 
 @pytest.fixture(scope="module")
 def release(tmp_path_factory):

@@ -19,6 +19,8 @@ from tests.support.releases import Release
 from tests.support.site import Site, sh
 from tests.support.waiting import TIMEOUT_S
 
+pytestmark = pytest.mark.xdist_group("stores-0.18")  # compile the release once
+
 TEAM = Path(__file__).with_name("team_36abdc6")
 NOTES = "home/.local/state/preflight-tui/notes"
 APPLIED_TO_HALL = [("anna", "Films"), ("anna", "Website"), ("bo", "Films")]

@@ -12,7 +12,10 @@ from tests.support.waiting import TIMEOUT_S
 from tests.support.wsman.server import PASSWORD, USER, Server, wsman
 from tests.support.wsman.tls import Authority
 
-pytestmark = pytest.mark.skipif(bool(kdc_skip_reason()), reason=kdc_skip_reason())
+pytestmark = [
+    pytest.mark.skipif(bool(kdc_skip_reason()), reason=kdc_skip_reason()),
+    pytest.mark.xdist_group("kerberos"),  # start the KDC once
+]
 
 
 @pytest.fixture(scope="module")

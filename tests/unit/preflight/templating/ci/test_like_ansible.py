@@ -21,6 +21,8 @@ from preflight.templating.template import (
 )
 from tests.support import ansible_templates
 
+pytestmark = pytest.mark.xdist_group("like-ansible")  # run Ansible once
+
 INPUTS = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "300")) // 4  # each has about ten parts
 GUIDE = Path(__file__).parents[5] / "docs/reference/limits.md"
 VARIABLES = {
