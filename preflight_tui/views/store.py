@@ -1,8 +1,9 @@
-"""The console's model of a run, built by applying its events in order."""
+"""What the console knows of a run: its results, the state of each pane, and its record's index."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple, cast
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
 
 from preflight.events import (
     AnyEvent,
@@ -44,12 +45,11 @@ from preflight.events import (
 )
 from preflight.events.old_records import RecordUpgrade
 from preflight_tui.views.changes.differences import Differences
-from preflight_tui.views.changes.own_scripts import OwnScripts
-from preflight_tui.views.changes.uploads import Uploads
 from preflight_tui.views.changes.variants import Comparer
 from preflight_tui.views.logs.log import LineIndex, count_rows
 from preflight_tui.views.logs.rewrites import Rewrites
 from preflight_tui.views.plugins.processes import Plugins
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.results.outcomes import (
     NOT_STARTED,
     RUNNING_NOW,
@@ -57,12 +57,8 @@ from preflight_tui.views.results.outcomes import (
     WAITING,
     WORST_FIRST,
     Outcome,
-    Outcomes,
 )
-from preflight_tui.views.results.problems import Problems
-from preflight_tui.views.results.script_run import OneTask, answers_for, is_script
 from preflight_tui.views.results.warnings import Warnings
-from preflight_tui.views.rollout.waves import Waves
 from preflight_tui.views.tasks.cancels import Cancels
 from preflight_tui.views.tasks.grid import Grid
 from preflight_tui.views.tasks.outline import Outline
@@ -74,6 +70,7 @@ from preflight_tui.views.wire.frames import Wire
 
 if TYPE_CHECKING:
     from preflight_tui.views.results.answers import Answers
+    from preflight_tui.views.results.script_run import OneTask
 
 Key = tuple[str, str]
 
@@ -122,27 +119,23 @@ class Store:
         self.silences = Silences()
         self.plugins = Plugins()
         self.wire = Wire()
-        self.waves = Waves()
-        self.uploads = Uploads()
-        self.differences = Differences()
-        """The changes found by a check. For an apply, it has only the names."""
-        self.changes = Differences()
+        self.results = results = Results(task_name=partial(_column_name, self.grid))
+        self.waves = results.waves
+        self.uploads = results.uploads
+        self.problems = results.problems
+        self.warnings = results.warnings
+        self.outcomes = results.machine_outcomes
+        self.scripts = results.own_scripts
+        self.changes = results.differences
         """The changes of any run as its report has them, with our scripts shortened."""
+        self.differences = Differences()
+        """The changes found by a check, in full, for its review. It is empty for an apply."""
         self.comparer = Comparer(self.differences)
-        self.problems = Problems(self.differences)
-        self.outcomes = Outcomes(self.problems, self.waves)
-        self.is_check = False
-        self.script: OneTask | None = None
-        """Set if the run is that of a one-off script."""
-        self.answers: Answers | None = None
-        """Set if the run is that of a shell command on several machines."""
-        self.scripts = OwnScripts()
         self.index: dict[Key, LineIndex] = {}
         self.rewrites = Rewrites()
         self.stream = LineIndex(self.rewrites)
         """The output of all targets, in arrival order."""
         self.errors = Warnings("error")
-        self.warnings = Warnings()
         self.warned: set[Key] = set()
         """The tasks with a warning in their output."""
         self.last_ts = ""
@@ -153,6 +146,19 @@ class Store:
         self.position = 0
         self._logs: set[Key] = set()
         self._upgrade = RecordUpgrade()
+
+    @property
+    def is_check(self) -> bool:
+        return self.results.is_check
+
+    @property
+    def script(self) -> OneTask | None:
+        return self.results.script
+
+    @property
+    def answers(self) -> Answers | None:
+        """The answers, if the run is that of a shell command on several machines."""
+        return self.results.compared
 
     def feed(self, line: bytes) -> None:
         """Apply and index the next record line, given without its newline."""
@@ -165,8 +171,8 @@ class Store:
         self.events += 1
         if event.ts:
             self.last_ts = event.ts
-        if self.answers is not None:
-            self.answers(event)
+        if not isinstance(event, RunStarted) or len(event.targets) > 1:
+            self.results.compare_output(event)
         if isinstance(event, TaskOutput):
             whole = self.rewrites.add(offset, event)
             self._index(self.rewrites.shown(offset, event), offset, len(line))
@@ -254,39 +260,27 @@ class Store:
             self.stream.append(offset, length, lines)
             self._logs.add(key)
 
-    def _task_name(self, event: Event) -> str:
-        column = self.grid.find_column(event.task)
-        return self.grid.columns[column].name if column >= 0 else ""
-
     def update(self, event: AnyEvent) -> None:
         """Update the state from one event."""
-        if self.script is None:
-            self._update(event)
+        if isinstance(event, TaskOutput):  # the results do without it, as the panes read the record
+            self.silences(event)
+            self.grid.task_output(event)
+            if self.script is not None:
+                self.grid.script_output(event)
             return
-        for shown in self.script.rewrite(event):
-            self._update(cast("AnyEvent", shown))
-        if isinstance(event, TaskOutput):
-            self.grid.script_output(event)
+        for each in self.results.as_one_task(event):
+            self._update_panes(self.results.fold(each))
+            if self.is_check:
+                self.differences.update(each)
 
-    def _update(self, event: AnyEvent) -> None:
+    def _update_panes(self, event: Event) -> None:
         self.silences(event)
-        if self.is_check or isinstance(event, RunStarted | TargetStarted):
-            self.differences.update(event)
-        if self.waves.plan is not None or isinstance(event, RunStarted):
-            self.waves.update(event)
-        if not isinstance(event, TaskOutput):  # the panes read it from the record
-            self.changes.update(self.scripts.describe(event))
-            self.problems(event)
-            self.outcomes(event)
         match event:
-            case TaskOutput():
-                self.grid.task_output(event)
             case TaskStarted():
                 self.grid.task_started(event)
             case TaskFinished():
-                self.grid.task_finished(self.scripts.describe(event))
+                self.grid.task_finished(event)
                 self.cancels.task_finished(event)
-                self.uploads.add(event)
             case TransferProgress():
                 self.grid.transfer_progress(event)
             case PluginCommand():
@@ -296,21 +290,17 @@ class Store:
             case WireFrame():
                 self.wire.frame(event)
             case Diagnostic():
-                self.errors.add(event, self._task_name)
-                self.warnings.add(event, self._task_name)
+                self.errors.add(event, self.results.task_name)
             case RunStarted():
                 self.grid.run_started(event)
                 self.plugins.discovered(event)
-                self.is_check = event.mode == "check"
-                self.script = OneTask() if is_script(event) else None
-                self.answers = answers_for(event) if len(event.targets) > 1 else None
             case RunFinished():
                 self.grid.run_finished(event)
                 if event.error:
                     error = Diagnostic(ts=event.ts, level="error", summary=event.error)
-                    self.errors.add(error, self._task_name)
+                    self.errors.add(error, self.results.task_name)
             case TargetStarted():
-                self.grid.target_started(self.scripts.describe(event))
+                self.grid.target_started(event)
                 if self._builtins is not None:
                     self.plugins.planned(event, self._builtins)
             case RolloutPlanned():
@@ -356,10 +346,14 @@ class Store:
             case PluginWarning():
                 self.plugins.warning(event)
                 self.wire.warning(event)
-                self.warnings.add(event, self._task_name)
             case PluginStopped():
                 self.plugins.stopped(event)
                 self.wire.stopped(event)
                 self.cancels.plugin_stopped(event)
             case _:
                 pass
+
+
+def _column_name(grid: Grid, event: Event) -> str:
+    column = grid.find_column(event.task)
+    return grid.columns[column].name if column >= 0 else ""

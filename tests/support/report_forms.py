@@ -11,8 +11,8 @@ from preflight.events import (
     TargetStarted,
 )
 from preflight_tui.command.shared.formats.review import markdown_sink
-from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.review import review_text
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
@@ -43,7 +43,7 @@ def whole_run(machines, events, *, mode="check", statuses=None):
 def as_text(run, invocation=None, width=80):
     results = Results()
     for event in run:
-        results(event)
+        results.fold(event)
     return "\n".join(map(text_of, report_lines(results, run[-1], invocation, width=width)))
 
 

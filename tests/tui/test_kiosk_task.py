@@ -8,9 +8,8 @@ from msgspec.structs import replace
 
 from preflight.events import Change, TaskFinished, decode, encode
 from preflight_tui.command.shared.formats.review import markdown_sink
-from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
-from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.text.parts import text_of
 from tests.support.kiosk_records import record_lines
 from tests.support.pages import blocks
@@ -59,9 +58,9 @@ DESCRIPTIONS = {
 
 
 def report(lines, *, in_full=False):
-    results, scripts = Results(in_full=in_full), OwnScripts()
+    results = Results(in_full=in_full)
     for event in map(decode, lines):
-        results(event if in_full else scripts.describe(event))
+        results.fold(event)
     return "\n".join(map(text_of, report_lines(results, event, None, width=80)))
 
 

@@ -67,7 +67,7 @@ def test_the_row_of_a_one_off_command_has_the_cause_and_not_the_last_line() -> N
     scene = printing(0)
     fail(scene)
     store = store_from(scene.lines)
-    store.script, store.grid.rows[0].answer = OneTask(), "Node.js v20.20.2"
+    store.results.script, store.grid.rows[0].answer = OneTask(), "Node.js v20.20.2"
     assert status_text(store, 0)[0] == f"✗ {CAUSE}"
 
 

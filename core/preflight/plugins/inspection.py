@@ -13,7 +13,6 @@ import msgspec
 from preflight.errors import ErrorParts, PluginError
 from preflight.events import Diagnostic, Event, PluginFailed, TargetInfo
 from preflight.plugins import timeouts
-from preflight.plugins.crash_cause import first_line
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery
 from preflight.plugins.launch import with_dependencies
@@ -36,6 +35,8 @@ class Inspection(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def error_line(self) -> str:
+        from preflight.plugins.crash_cause import first_line  # most plugins start
+
         return first_line(self.error, self.error_parts)
 
 

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from preflight.errors import ErrorParts
 from preflight.events import Event, PluginFailed, PluginReady, PluginSpawned, PluginStopped
-from preflight.plugins.crash_cause import crash_cause, first_line
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.inspection import Inspection
 
@@ -28,6 +27,8 @@ def last_failure(path: Path) -> str:
     start = DescriptorCache().last_known(path).last_start
     if start is None or not start.error or not start.describes(path):
         return ""
+    from preflight.plugins.crash_cause import crash_cause, first_line  # most plugins start
+
     cause = crash_cause(start.reason, start.error_parts, start.stderr_tail)
     return cause or first_line(start.error, start.error_parts)
 

@@ -15,8 +15,9 @@ the details. Deletions are always counted, even if their diffs are not shown.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cached_property
 from itertools import groupby, islice, takewhile
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
@@ -38,7 +39,6 @@ from preflight_tui.views.changes.outlook import (
     preview_lines,
     without_advice,
 )
-from preflight_tui.views.changes.script_listing import ScriptListing
 from preflight_tui.views.changes.variant_text import (
     Room,
     deletion_total,
@@ -50,6 +50,9 @@ from preflight_tui.views.text.layout import INDENT, Layout, more_lines
 from preflight_tui.views.text.parts import Parts, text_of
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines
 from preflight_tui.views.text.wording import pluralize
+
+if TYPE_CHECKING:
+    from preflight_tui.views.changes.script_listing import ScriptListing
 
 _MANY_MACHINES = 50
 _FEW_TASKS = 3  # a longer report only counts the lines of added and removed files
@@ -92,7 +95,6 @@ class ChangeText:
         self._layout = layout
         self._for_review = for_review
         self._limits = _Limits(exceptions=_ALL_EXCEPTIONS) if for_review else _Limits()
-        self._listing = ScriptListing()
         self._comparer = Comparer(differences)
         groups = differences.groups()
         self._changed = differences.user_tasks(g for g in groups if g.is_change or g.waits)
@@ -137,6 +139,12 @@ class ChangeText:
         if not body and sign == "?":
             body = self._layout.wrap("waits for the changes above")
         return heading + body + self._deletions(task, body)
+
+    @cached_property
+    def _listing(self) -> ScriptListing:
+        from preflight_tui.views.changes.script_listing import ScriptListing  # only -v needs it
+
+        return ScriptListing()
 
     def _in_full(self, task: UserTask) -> list[Parts]:
         """Show every distinct diff of each step, with the machines that have it."""

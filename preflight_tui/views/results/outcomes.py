@@ -97,22 +97,24 @@ class Outcomes:
         self._is_health_only = False
         self._begun: set[str] = set()
         self._changed: set[str] = set()
-        self._held_back: set[str] = set()
         self._cancelled_paths: set[str] = set()
         self.is_command = False
         """Whether this is a run of ``exec``, of which we cannot tell what it changes."""
         self.statuses: dict[str, str] = {}
         """The engine's status of each machine that has finished."""
         self.healthy: set[str] = set()
+        self.held_back: set[str] = set()
+        """The machines on which a change was held back."""
 
     def __call__(self, event: Event) -> None:
         match event:
             case TaskStarted():
                 self._begun.add(event.target)
-            case TaskFinished(status="changed") | TaskFinished(partly_applied=True):
-                self._changed.add(event.target)
-            case TaskFinished() if event.held_back:
-                self._held_back.add(event.target)
+            case TaskFinished():
+                if event.status == "changed" or event.partly_applied:
+                    self._changed.add(event.target)
+                if event.held_back:
+                    self.held_back.add(event.target)
             case TargetFinished():
                 self.statuses[event.target] = event.status
             case HealthChecked(phase="after" | "soak"):
@@ -149,7 +151,7 @@ class Outcomes:
             return OPEN_HALT
         if Kind.NOT_APPROVED in kinds:
             return NOT_APPROVED
-        return UNCHANGED if Kind.UNDECIDED in kinds or machine in self._held_back else UP_TO_DATE
+        return UNCHANGED if Kind.UNDECIDED in kinds or machine in self.held_back else UP_TO_DATE
 
     def machines(self) -> dict[Outcome, list[str]]:
         """Return the finished machines by their outcome, the good outcomes first."""

@@ -146,6 +146,10 @@ class Waves:
         """Whether the waves are not formed yet."""
         return self.planned is None and all(wave.state == "waiting" for wave in self.waves)
 
+    @property
+    def is_soaking(self) -> bool:
+        return self.current < len(self.waves) and self.waves[self.current].state == "soaking"
+
     def describe(self) -> str:
         """Return the plan, as far as it is known."""
         if self.plan is None or self.is_looking:
@@ -218,7 +222,7 @@ class Waves:
         words = {"paused": "PAUSED", "asking": "YOUR DECISION", "halted": "HALTING"}
         if word := words.get(self.status.state):
             return [(word, "changed"), (f" in {text}", "muted")]
-        if self.waves[self.current].state == "soaking":
+        if self.is_soaking:
             remaining = self._soak_ends_at - now
             text += f" soaking {format_stopwatch(remaining)}" if remaining >= 1 else " soaking"
         return [(text, "checking")]

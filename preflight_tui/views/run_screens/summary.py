@@ -149,7 +149,7 @@ def _cell_of(store: Store, row: int, problem: Problem) -> int:
     grid = store.grid
     for column in grid.needing_attention(row):
         is_own = grid.state(row, column) in (State.FAILED, State.NOT_AS_APPROVED)
-        task, _ = store.differences.user_task(grid.columns[column].key)
+        task, _ = store.changes.user_task(grid.columns[column].key)
         if problem.task == (task if is_own else ""):
             return column
     return -1
@@ -253,7 +253,7 @@ def _by_cause(store: Store, columns: dict[int, int]) -> list[tuple[list[int], st
     errors = [(store.grid.rows[row].target, state_reason(store, row, columns[row])) for row in rows]
     return [
         ([rows[index] for index in group], common_text(errors[index][1] for index in group))
-        for group in group_by_cause(errors, store.differences.own_names)
+        for group in group_by_cause(errors, store.changes.own_names)
     ]
 
 

@@ -14,9 +14,9 @@ from preflight.events import (
     TaskFinished,
 )
 from preflight_tui.command.shared.formats.spreadsheet import Lines, encode_csv
-from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.terminal.printing import show_warning
 from preflight_tui.views.results.answers import KEPT_CHARS, Answer, Answers
+from preflight_tui.views.results.plans import Plans
 from preflight_tui.views.results.warnings import Warnings
 from preflight_tui.views.text.sanitize import plain_output
 
@@ -29,18 +29,18 @@ class AnswerTable:
     def __init__(self, out: TextIO) -> None:
         self._out = out
         self._answers = Answers()
-        self._names = TaskNames()
+        self._plans = Plans()
         self._warnings = Warnings()
         self._rows: dict[str, dict[str, object]] = {}
 
     def __call__(self, event: Event) -> None:
         self._answers(event)
-        self._names(event)
+        self._plans(event)
         match event:
             case RunStarted():
                 self._rows = {name: {"target": name} for name in event.targets}
             case Diagnostic(level="warning"):
-                self._warnings.add(event, self._names.of)
+                self._warnings.add(event, self._plans.task_name)
             case TaskFinished(status="ok" | "changed"):
                 self._rows[event.target]["exit_code"] = 0
             case TaskFinished() if event.error_parts and event.error_parts.exit_code:

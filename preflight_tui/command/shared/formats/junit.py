@@ -35,11 +35,9 @@ from preflight.events.bus import Sink
 from preflight.events.warning_gate import was_left_alone
 from preflight.events.whole_lines import LineTail
 from preflight.text import escape_controls
-from preflight_tui.command.shared.formats.task_names import TaskNames
-from preflight_tui.command.shared.report.results import Results
 from preflight_tui.views.changes.differences import is_conditional
 from preflight_tui.views.changes.outlook import headline, is_waiting
-from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.results.outcomes import LEFT_ALONE, NO_LOGIN
 from preflight_tui.views.results.problems import NOTICES
 from preflight_tui.views.results.problems import Problem as RunProblem
@@ -89,9 +87,6 @@ class _Report:
         self._out = out
         self._root = Element("testsuites")
         self._suites: dict[str, Element] = {}
-        self._names = TaskNames()
-        self._warnings = Warnings()
-        self._scripts = OwnScripts()
         self._loops = _FailedItems()
         self._results = Results()
         self._results.problems.on_report = self._record_finding
@@ -99,11 +94,8 @@ class _Report:
         self._elements: dict[tuple[int, str], Element] = {}  # by a problem's identity, and target
 
     def __call__(self, event: Event) -> None:
-        event = self._scripts.describe(event)
-        self._names(event)
-        self._warnings.add(event, self._names.of)
         self._findings.clear()
-        self._results(event)
+        event = self._results.fold(event)
         match event:
             case RunStarted():
                 self._root.set("name", _xml_text(event.playbook))
@@ -167,7 +159,7 @@ class _Report:
             self._elements[id(finding.problem), event.target] = element
 
     def _add_task(self, event: TaskFinished) -> None:
-        case = self._case(event, self._names.of(event, event.name))
+        case = self._case(event, self._results.plans.task_name(event, event.name))
         case.set("time", f"{event.elapsed_ms / 1000:.3f}")
         if event.status in ("failed", "cancelled"):
             cause = event.error or event.message
@@ -224,7 +216,7 @@ class _Report:
         self._name_shared_causes()
         errors = dict.fromkeys(self._results.loose_errors.lines(), str(Reason.WARNING_AS_ERROR))
         _add_errors(self._root, errors | ({event.error: "failed"} if event.error else {}))
-        _add_warnings(self._root, self._warnings)
+        _add_warnings(self._root, self._results.warnings)
         _set_totals(self._root, event.elapsed_ms)
         self._out.write(_document(self._root))
         self._out.flush()

@@ -19,13 +19,10 @@ from preflight.request import (
     write_reviewed,
 )
 from preflight.validation.secrets import passwords_in_review
-from preflight_tui.command.shared.formats.task_names import TaskNames
-from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.rollout_markdown import rollout_markdown
 from preflight_tui.command.shared.report.text import totals_text
 from preflight_tui.views.changes.differences import Differences
-from preflight_tui.views.changes.own_scripts import OwnScripts
-from preflight_tui.views.results.warnings import Warnings
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.review.markdown import escape, markdown
 
 if TYPE_CHECKING:
@@ -34,14 +31,11 @@ if TYPE_CHECKING:
 
 def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
     """Return a sink that prints the pending changes as Markdown when the check ends."""
-    results, names, warnings = Results(in_full=True), TaskNames(), Warnings()
-    own_scripts = OwnScripts()
+    results = Results(in_full=in_full)
 
     def on_event(event: Event) -> None:
         results.compare_output(event)
-        results(event if in_full else own_scripts.describe(event))
-        names(event)
-        warnings.add(event, names.of)
+        results.fold(event)
         if isinstance(event, RunFinished):
             title, totals = results.run.playbook, totals_text(results, event)
             if uploads := results.uploads.describe(is_check=results.is_check):
@@ -51,7 +45,7 @@ def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
                 markdown(
                     title,
                     results.differences,
-                    list(warnings),
+                    list(results.warnings),
                     totals=totals,
                     shortfalls=results.shortfalls(),
                     left_out=results.problems.left_out_groups(),

@@ -18,15 +18,12 @@ from preflight.events import (
     TaskOutput,
     WaveChanged,
 )
-from preflight_tui.command.shared.formats.activity import QUEUED, Activity, Work
-from preflight_tui.command.shared.formats.task_names import TaskNames
-from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import problem_lines, report_lines, warning_lines
 from preflight_tui.command.shared.terminal.live_lines import LiveLines, after_prompt, terminal_size
-from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.results.activity import QUEUED, Activity, Work
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.results.problems import NOTICES
-from preflight_tui.views.results.script_run import OneTask, is_script
-from preflight_tui.views.results.warnings import RunWarning, Warnings
+from preflight_tui.views.results.warnings import RunWarning
 from preflight_tui.views.tasks.silence import Silence, Silences
 from preflight_tui.views.text.cells import aligned, cell_width, fit_width, padded
 from preflight_tui.views.text.clock import format_stopwatch, parse_timestamp
@@ -54,40 +51,31 @@ class TerminalView:
         self, out: TextIO, *, colour: bool, fail_lines: int | None, invocation: Invocation | None
     ) -> None:
         self.live = LiveLines(out, self._live_lines, colour=colour)
-        self._own_scripts = OwnScripts()
         self._invocation = invocation
-        self._results = Results(fail_lines=fail_lines)
-        self._names = TaskNames()
-        self._activity = Activity(self._task_name)
+        self._results = Results(fail_lines=fail_lines, task_name=self._task_name)
+        self._activity = Activity(self._results)
         self._silences = Silences()
-        self._warnings = Warnings()
         self._held_warnings: list[RunWarning] = []
-        self._script: OneTask | None = None
         self._name_width = 0
         self._has_printed = False
         self._remarks: set[str] = set()
 
     def __call__(self, event: Event) -> None:
-        self._results.compare_output(event)
-        event = self._own_scripts.describe(event)
-        for shown in [event] if self._script is None else self._script.rewrite(event):
-            self._names(shown)
-            self._results(shown)
+        for shown in self._results.add(event):
             self._activity(shown)
             self._silences(shown)
             self._show(shown)
 
     def _task_name(self, event: Event) -> str:
         key, name = self._results.differences.user_task(event.task)
-        return self._names.of(event) if key == event.task else name
+        return self._results.plans.task_name(event) if key == event.task else name
 
     def _show(self, event: Event) -> None:
         match event:
             case RunStarted():
-                self._script = OneTask() if is_script(event) else None
                 self._name_width = max((cell_width(plain(n)) for n in event.targets), default=0)
                 self.live.start()
-            case TaskOutput() if self._script is not None:
+            case TaskOutput() if self._results.script is not None:
                 prefix = self._prefix(event)
                 self._print([[*prefix, (plain_output(line.text), "")] for line in event.lines])
             case Diagnostic(level="warning") | PluginWarning():
@@ -131,7 +119,7 @@ class TerminalView:
         self.live.print(lines)
 
     def _warn(self, event: Event) -> None:
-        if (warning := self._warnings.add(event, self._task_name)) is None:
+        if (warning := self._results.new_warning) is None:
             return
         if warning.repeats or (event.target and len(self._results.run.targets) > 1):
             self._held_warnings.append(warning)
@@ -223,7 +211,7 @@ class TerminalView:
     def _title(self, work: Work) -> str:
         """Return the name of some work, after its place among the user's tasks."""
         user_task = self._results.differences.user_task
-        keys = list({user_task(key)[0]: None for key in self._activity.plan_of(work.target)})
+        keys = list({user_task(key)[0]: None for key in self._results.plans.of(work.target).tasks})
         key = user_task(work.task)[0]
         is_counted = key in keys and len(keys) > 1
         return f"{keys.index(key) + 1}/{len(keys)} {work.name}" if is_counted else work.name

@@ -16,7 +16,7 @@ from preflight.events import RunFinished
 from preflight.events.masking import MASK
 from preflight.request import is_erased
 from preflight.warnings import Warn
-from preflight_tui.command.shared.report.results import Results
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.results.problems import NOTICES, Kind
 from preflight_tui.views.results.script_run import is_script
 from preflight_tui.views.rollout.halts import ONE_FIRST, noted_rollout

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from preflight.events import RunFinished
 from preflight_tui.command.shared.report.next_command import next_step
-from preflight_tui.command.shared.report.results import Results
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.review.markdown import escape
 from preflight_tui.views.rollout.halts import CLOSED_HALT_HEADING, OPEN_HALT_HEADING
 from preflight_tui.views.rollout.waves import list_names

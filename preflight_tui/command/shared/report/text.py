@@ -15,8 +15,8 @@ from collections.abc import Sequence
 
 from preflight.events import RunFinished
 from preflight_tui.command.shared.report.next_command import next_step
-from preflight_tui.command.shared.report.results import Results
 from preflight_tui.views.changes.change_text import ChangeText
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.results.outcomes import FAILED, UNHEALTHY, UP_TO_DATE
 from preflight_tui.views.results.problems import NOTICES, Cause, Kind, Problem
 from preflight_tui.views.results.warnings import RunWarning, folded

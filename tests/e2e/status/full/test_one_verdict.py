@@ -8,9 +8,9 @@ from msgspec.structs import replace
 from preflight.events import decode
 from preflight.plugins.discovery import PluginSearch
 from preflight.status.assessment import assess
-from preflight_tui.command.shared.report.results import Results
 from preflight_tui.console.home.model import load_overview
 from preflight_tui.console.home.target_table import TargetTable
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.run_screens.summary import find_problems
 from preflight_tui.views.status.fleet import totals
 from preflight_tui.views.status.recent_runs import recent_runs, run_result
@@ -28,7 +28,7 @@ def report_words(site, run_id):
     results = Results()
     lines = (site.folder / f".preflight/runs/{run_id}/events.ndjson").read_bytes().splitlines()
     for line in lines:
-        results(decode(line))
+        results.fold(decode(line))
     outcomes, listed = results.outcomes(), text_of(run_result(decode(lines[-1])))
     bad = {f"{len(outcomes[word])} {word}" for word in BAD_WORDS & outcomes.keys()}
     assert {count for count in listed.split(", ") if not count.endswith(" ok")} == bad

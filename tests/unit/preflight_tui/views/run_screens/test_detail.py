@@ -88,7 +88,7 @@ def test_output_explains_only_a_script_that_failed_by_itself(reason: str, shown:
     scene.end("web", 0, "failed", reason=reason, error="cause")
     scene.close("web", "failed")
     store = store_from(scene.lines)
-    store.script, store.grid.rows[0].answer = OneTask(), "last line"
+    store.results.script, store.grid.rows[0].answer = OneTask(), "last line"
     assert shown in status_text(store, 0)[0]
 
 

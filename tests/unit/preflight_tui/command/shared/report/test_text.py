@@ -24,8 +24,8 @@ from preflight.events import (
 )
 from preflight.request import Request
 from preflight_tui.command.shared.formats.review import markdown_sink
-from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.run_screens.summary import exit_summary, result_lines
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
@@ -37,11 +37,11 @@ FLEET = [f"kiosk-{number:03}" for number in range(200)]
 
 def collect(targets, events, *, in_full=False, mode="check"):
     results = Results(in_full=in_full)
-    results(RunStarted(mode=mode, playbook="p", path="p.yml", targets=targets, version=""))
+    results.fold(RunStarted(mode=mode, playbook="p", path="p.yml", targets=targets, version=""))
     for event in events:
-        results(event)
+        results.fold(event)
     for target in targets:
-        results(TargetFinished(target=target, status="ok", counts=Counts()))
+        results.fold(TargetFinished(target=target, status="ok", counts=Counts()))
     return results
 
 

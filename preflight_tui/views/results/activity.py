@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 import msgspec
 
 from preflight.events import (
     Event,
     HealthChecked,
     HealthStarted,
-    RolloutChanged,
-    RunStarted,
     TargetBusy,
     TargetFinished,
     TargetReady,
@@ -22,8 +18,8 @@ from preflight.events import (
     TaskProgress,
     TaskStarted,
     TransferProgress,
-    WaveChanged,
 )
+from preflight_tui.views.results.model import Results
 from preflight_tui.views.text.reasons import describe_lock
 from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import first_few
@@ -47,22 +43,16 @@ class Work(msgspec.Struct):
 
 
 class Activity:
-    """An event sink that knows the work in progress. ``name_of`` names an event's task."""
+    """An event sink that knows the work in progress. ``results`` must get each event first."""
 
-    def __init__(self, name_of: Callable[[Event], str]) -> None:
-        self._name_of = name_of
+    def __init__(self, results: Results) -> None:
+        self._results = results
         self._work: dict[str, dict[str, Work]] = {}  # by target, then by task or "" for its own
-        self._plans: dict[str, list[str]] = {}
-        self._concurrency = 0
-        self._soak = ""
-        self._held = ""
 
     def __call__(self, event: Event) -> None:
         match event:
-            case RunStarted():
-                self._concurrency = event.concurrency
             case TaskStarted():
-                self._begin(event, self._name_of(event))
+                self._begin(event, self._results.task_name(event))
                 self._work[event.target][event.task].started = event
             case TaskOutput():
                 texts = (line.text for line in reversed(event.lines) if line.text.strip())
@@ -71,7 +61,6 @@ class Activity:
                 self._note(event, event.describe())
             case TargetStarted():
                 self._begin(event, _CONNECTING)
-                self._plans[event.target] = [task.key for task in event.tasks]
             case TargetWaiting():
                 self._begin(event, _OFFLINE)
                 self._note(event, event.reason)
@@ -84,11 +73,6 @@ class Activity:
                 self._work.get(event.target, {}).pop(event.task, None)
             case TargetFinished():
                 self._work.pop(event.target, None)
-                self._plans.pop(event.target, None)
-            case WaveChanged():
-                self._soak = f"wave {event.wave} soaks" if event.state == "soaking" else ""
-            case RolloutChanged():
-                self._held = _HELD.get(event.state, "")
             case _:
                 pass
 
@@ -100,10 +84,6 @@ class Activity:
     def _note(self, event: Event, news: str) -> None:
         if news and (work := self._work.get(event.target, {}).get(event.task)):
             work.news = news
-
-    def plan_of(self, target: str) -> list[str]:
-        """Return the keys of a running target's tasks."""
-        return self._plans.get(target, [])
 
     def by_name(self) -> dict[str, list[Work]]:
         """Group the work in progress by its name, the oldest first in each group."""
@@ -123,10 +103,11 @@ class Activity:
             if running
         }
         busy = sum(state not in (_CONNECTING, _OFFLINE) for state in states.values())
-        if not (busy and self._concurrency):
+        slots = self._results.run.concurrency
+        if not (busy and slots):
             return set()
         not_ready = [target for target, state in states.items() if state == _CONNECTING]
-        return set(not_ready[max(0, self._concurrency - busy) :])
+        return set(not_ready[max(0, slots - busy) :])
 
     def describe(self) -> str:
         """Return a text such as ``Fetch films on lobby-1, lobby-2``, or "" if nothing runs."""
@@ -136,4 +117,6 @@ class Activity:
         ]
         if len(entries) > _MAX_NAMES:
             entries[_MAX_NAMES:] = [f"and {len(entries) - _MAX_NAMES} more"]
-        return plain("; ".join(entries) or self._held or self._soak)
+        waves = self._results.waves
+        soak = f"wave {waves.current + 1} soaks" if waves.is_soaking else ""
+        return plain("; ".join(entries) or _HELD.get(waves.status.state) or soak)
