@@ -36,6 +36,7 @@ EXCLUDED = {
     r"(uv lock --script|pip) .*": "needs a package registry",
     r"esbuild .*|chmod .*-browser_policy": "needs npm packages; see plugins/test_node_recipe.py",
     r"preflight stage .* --python .*": "needs a Windows Python; see test_windows_stick.py",
+    r"preflight apply --bundle site-lobby-windows-.*": "see bundles/test_preflight_bundles.py",
     r"preflight exec -t lobby -- uname -s": "see debian13/test_tutorial.py",
     r"git (lfs |add \.(gitattributes|lfsconfig)|.*/mnt/nas/).*": "see modules/test_git_lfs.py",
     r"preflight (apply cms.yml|stage cms.yml .*|plugin run cms .*|apply .* key.txt)": (
