@@ -1,34 +1,30 @@
-"""Search the manual for a query in everyday words, with SQLite's full-text search (FTS5).
+"""Search the manual for a few words or a whole question.
 
-A section need not have every word of the query. Its score is the sum of four BM25 scores: those of
-its heading, of the headings above it, of its text, and of its best block. BM25 gives more weight to
-rare words and to short texts, so the best block lets one row of a long table be found. The sum is
-reduced for each word that the section is missing, so that one rare word cannot outweigh the others.
+A section need not have every word of the query. Its score is the sum of three parts:
 
-If a query finds the wrong section, first use the reader's words in the right section's heading.
+- BM25F, which favours rare words, short sections and words in headings.
+- The fit of its best *label*: its heading, a keyword or its first sentence. A label fits if the
+  query has most of the label's words, so the additional words of a question cannot spoil the fit.
+- The words that are neighbours both in the query and in the section.
+
+The sum is reduced for each word that the section is missing, so that one rare word cannot outweigh
+the others. If a query finds the wrong section, first use the reader's words in the right heading.
 """
 
 from __future__ import annotations
 
 import math
 import re
-from collections import Counter
-from collections.abc import Sequence
+from collections import Counter, defaultdict
+from collections.abc import Iterable
 from contextlib import closing
-from itertools import islice, pairwise
-from typing import TYPE_CHECKING
+from functools import cache
+from itertools import chain, pairwise
+from typing import NamedTuple
 
 from preflight.errors import ConfigError
-from preflight_tui.command.shared.docs.manual import (
-    Block,
-    Section,
-    all_sections,
-    pages,
-    without_links,
-)
-
-if TYPE_CHECKING:
-    from sqlite3 import Connection
+from preflight_tui.command.shared.docs import manual
+from preflight_tui.command.shared.docs.manual import Block, Section, without_links
 
 _NO_SEARCH = (
     "cannot search the manual, because this Python has no SQLite with full-text search (FTS5). "
@@ -36,17 +32,19 @@ _NO_SEARCH = (
     "Python: uv tool install --reinstall --managed-python ."
 )
 
-_HEADING_WEIGHT = 1.5
-_CONTEXT_WEIGHT = 0.5
-_BLOCK_WEIGHT = 0.5
+_FIELDS = ((4.0, 0.3), (1.5, 0.3), (1.0, 0.7))
+"""BM25's weight and b for the heading and keywords, the headings above, and the text."""
+_SATURATION = 6.0  # BM25's k1
+_LABEL_WEIGHT = 0.8
+_NEIGHBOUR_WEIGHT = 0.15
 _DEFINITION_FACTOR = 2.0
 """For a section whose table defines the whole query as a key, like "run once" as ``run_once``."""
-_GUIDE_FACTOR = 1.15
-"""A query usually asks how to do something, which the guides explain."""
-_PLUGIN_FACTOR = 1.6
+_PLUGIN_FACTOR = 1.4
 """For the plugin pages, if the query has "plugin". That word is too common to score by itself."""
-_SPECIAL_CASE_FACTOR = 0.85
-_SPECIAL_CASES = ("windows", "desktop", "plugin", "ansible", "warning")
+_HOW_TO_FACTOR = 1.12
+"""For the start of a page, and for a code block, because a query usually asks for the steps."""
+_SPECIAL_CASE_FACTOR = 0.7
+_SPECIAL_CASES = ("windows", "desktop", "plugin", "ansible", "warning", "special case", "1.0")
 """A section with such a word in its titles repeats a general subject for a special case. It
 scores less, unless the query has that word too.
 """
@@ -54,11 +52,14 @@ scores less, unless the query has that word too.
 _WORD = re.compile(r"[^\W_]+")
 _COMPOUND = re.compile(r"\b[^\W_]+(?:[-_][^\W_]+)+")
 """Matches words such as ``run_once`` and ``Wi-Fi``."""
-_FILLER = re.compile(
-    r"a|an|and|are|at|be|by|can|do|does|doesn|don|for|from|get|how|i|if|in|into|is|it|make|me|my"
-    r"|of|on|or|our|s|should|t|that|the|this|to|too|want|we|what|where|which|why|with|won"
+_FUNCTION_WORDS = frozenset(
+    _WORD.findall("""
+    a am an and are as at be been being but by can could did do does doesn doing don for from get
+    getting had has have how i if in into is isn it its just like make me my need of on or our
+    please s should so still sure t than that the their them then there these they this those to
+    too us very want was way we were what where whether which why will with won would you your
+    """)
 )
-"""Matches the words of a question that say nothing about its subject."""
 _MANUALS_WORD = {
     "argument": "param",
     "chrome": "chromium",
@@ -78,36 +79,24 @@ _MANUALS_WORD = {
 """Maps common words to the word that the manual uses for the same thing."""
 
 
+class _Entry(NamedTuple):
+    """The stems of a section's words."""
+
+    section: Section
+    counts: dict[str, float]  # weighted by each field and its length
+    labels: list[set[str]]
+    neighbours: set[tuple[str, str]]
+
+
 def search(query: str) -> list[Section]:
     """Return the sections that have a word of the query, with the best first.
 
     The upgrade steps come after the other pages for users, and the pages for contributors are last.
     """
-    terms = _terms(query)
-    sections = [section for section in all_sections() if section.text]
-    summaries = dict(pages())
-    headings: list[list[str]] = []
-    contexts: list[str] = []
-    blocks: list[list[str]] = []
-    whole_texts: list[str] = []
-    for section in sections:
-        headings.append([section.titles[-1], *section.keywords])
-        contexts.append(f"{section.title} {summaries.get(section.page, '')}")
-        blocks.append([block.text for block in section.blocks()])
-        whole_texts.append(" ".join((section.title, *section.keywords, section.text)))
-    shares = _shares_of_words(query, whole_texts)
-    heading_scores = _best_scores(terms, headings)
-    context_scores = _scores(terms, contexts)
-    text_scores = _scores(terms, [section.text for section in sections])
-    block_scores = _best_scores(terms, blocks)
-
-    scores: dict[Section, float] = {}
-    for index, section in enumerate(sections):
-        score = _HEADING_WEIGHT * heading_scores[index] + text_scores[index]
-        score += _CONTEXT_WEIGHT * context_scores[index] + _BLOCK_WEIGHT * block_scores[index]
-        if score > 0:
-            scores[section] = score * math.sqrt(shares[index]) * _factor(section, query)
-    return sorted(scores, key=lambda section: (section.audience, -scores[section]))
+    words = _query_words(query)
+    scores = {entry.section: _score(entry, words) for entry in _index()}
+    hits = [section for section, score in scores.items() if score > 0]
+    return sorted(hits, key=lambda hit: (hit.audience, -scores[hit] * _factor(hit, query)))
 
 
 def best_block(section: Section, query: str) -> Block:
@@ -115,100 +104,111 @@ def best_block(section: Section, query: str) -> Block:
 
     If the titles have every word, the whole section is the answer, and this is its first block.
     """
-    other_words = [word for word in _words(query) if not _scores(_terms(word), [section.title])[0]]
-    blocks = list(section.blocks())
-    scores = _scores(_terms(" ".join(other_words)), [block.text for block in blocks])
-    return blocks[scores.index(max(scores))]
+    stems = _stems(_words(f"{section.title} {section.text}"))
+    in_titles = {stems[word] for word in _words(section.title)}
+    others = set(chain(*(forms for forms in _query_words(query).values() if not forms & in_titles)))
+    found = {block: others & set(map(stems.get, _words(block.text))) for block in section.blocks()}
+    return max(found, key=lambda block: _rarity(found[block]))
+
+
+def _score(entry: _Entry, words: dict[str, set[str]]) -> float:
+    """Return how well a section matches the words of a query, as described at the top."""
+    found = [stems for forms in words.values() if (stems := forms & entry.counts.keys())]
+    if not found:
+        return 0.0
+    matched = set(chain(*found))
+    bm25 = {s: _rarity([s]) * entry.counts[s] / (entry.counts[s] + _SATURATION) for s in matched}
+    label_fit = max(_rarity(label & matched) ** 2 / _rarity(label) for label in entry.labels)
+    neighbours = sum(_rarity(pair) for pair in pairwise(words) if pair in entry.neighbours)
+    score = sum(max(bm25[stem] for stem in stems) for stems in found)
+    score += _LABEL_WEIGHT * label_fit + _NEIGHBOUR_WEIGHT * neighbours
+    return score * math.sqrt(len(found) / len(words))
 
 
 def _factor(section: Section, query: str) -> float:
     """Return the number by which the section's score is multiplied."""
-    words = _WORD.findall(query.lower())
-    if len(words) > 1 and section.rows_defining("_".join(words)):
+    query = query.lower()
+    key = "_".join(_WORD.findall(query))
+    if "_" in key and key in section.text.replace("-", "_") and section.rows_defining(key):
         return _DEFINITION_FACTOR
-    if section.path.startswith("plugins/") and "plugin" in query.lower():
+    if section.path.startswith("plugins/") and "plugin" in query:
         return _PLUGIN_FACTOR
     location = f"{section.path} {section.title}".lower()
-    if any(case in location and case not in query.lower() for case in _SPECIAL_CASES):
+    if any(case in location and case not in query for case in _SPECIAL_CASES):
         return _SPECIAL_CASE_FACTOR
-    if section.path.startswith("guides/"):
-        return _GUIDE_FACTOR
-    return 1.0
+    return _HOW_TO_FACTOR ** (section.starts_page + ("```" in section.text))
 
 
-def _best_scores(terms: list[str], groups: list[list[str]]) -> list[float]:
-    """Return the score of the best text in each group."""
-    scores = iter(_scores(terms, [text for group in groups for text in group]))
-    return [max(islice(scores, len(group)), default=0.0) for group in groups]
+def _query_words(query: str) -> dict[str, set[str]]:
+    """Map each word's stem to its forms: itself, its synonym, and compounds such as "log in"."""
+    words: list[str] = _WORD.findall(query.lower())
+    forms = {word: {word, _MANUALS_WORD.get(word.removesuffix("s"), word)} for word in words}
+    for first, second in pairwise(words):
+        forms[first].add(first + second)
+        forms[second].add(first + second)
+    stems = _stems(chain(*forms.values()))
+    subjects = [word for word in words if word not in _FUNCTION_WORDS]
+    return {stems[word]: {stems[form] for form in forms[word]} for word in subjects}
 
 
-def _words(query: str) -> list[str]:
-    return [word for word in _WORD.findall(query.lower()) if not _FILLER.fullmatch(word)]
+@cache
+def _index() -> list[_Entry]:
+    """Return an entry for each section that has text."""
+    fields: dict[Section, list[list[str]]] = {}
+    summaries = dict(manual.pages())
+    for section in manual.all_sections():
+        if section.text:
+            heading = " ".join((section.titles[-1], *section.keywords))
+            context = " ".join(section.titles[:-1]) or summaries[section.page]
+            fields[section] = [_words(heading), _words(context), _words(section.text)]
+    stems = _stems(chain.from_iterable(chain(*fields.values())))
+    averages = [sum(map(len, field)) / len(fields) for field in zip(*fields.values(), strict=True)]
+
+    entries: list[_Entry] = []
+    for section, words in fields.items():
+        counts: dict[str, float] = defaultdict(float)
+        for field, average, (weight, b) in zip(words, averages, _FIELDS, strict=True):
+            for word in field:
+                counts[stems[word]] += weight / (1 - b + b * len(field) / average)
+        neighbours = set(pairwise(stems[word] for word in chain(*words)))
+        first_sentence = re.split(r"[.:]\s", without_links(section.text), maxsplit=1)[0]
+        texts = (section.titles[-1], *section.keywords, first_sentence)
+        labels = [{stems[word] for word in _words(text)} for text in texts]
+        entries.append(_Entry(section, counts, [label for label in labels if label], neighbours))
+    return entries
 
 
-def _terms(query: str) -> list[str]:
-    """Return the query's words, their synonyms, and each two neighbours joined into one word."""
-    words = _words(query)
-    terms = list(words)
-    for word in words:
-        synonym = _MANUALS_WORD.get(word.removesuffix("s"))
-        if synonym:
-            terms.append(synonym)
-    for first, second in pairwise(_WORD.findall(query.lower())):
-        if first in words or second in words:
-            terms.append(first + second)
-    return list(dict.fromkeys(terms))
+def _rarity(stems: Iterable[str]) -> float:
+    """Return the sum of the stems' inverse document frequencies."""
+    return sum(math.log((len(_index()) + 1) / _section_counts()[stem]) for stem in stems)
 
 
-def _searchable(markdown: str) -> str:
-    """Return the text to index, in which each compound also appears as one word.
+@cache
+def _section_counts() -> Counter[str]:
+    return Counter(chain.from_iterable(entry.counts for entry in _index()))
 
-    This way the query "run once" finds ``run_once`` by its term "runonce", and "wifi" finds Wi-Fi.
-    """
-    text = without_links(markdown)
+
+def _words(markdown: str) -> list[str]:
+    """Return the words that have a subject. A compound such as Wi-Fi also counts as one word."""
+    text = without_links(markdown).lower()
     joined = [re.sub("[-_]", "", compound) for compound in _COMPOUND.findall(text)]
-    return " ".join((text, *joined))
+    return [word for word in _WORD.findall(text) + joined if word not in _FUNCTION_WORDS]
 
 
-def _scores(terms: list[str], texts: Sequence[str]) -> list[float]:
-    """Score each text by the stems of the terms. A text with none of the terms scores 0."""
-    if not terms:
-        return [0.0] * len(texts)
-    with closing(_new_index(texts)) as index:
-        matches = _matches(index, terms)
-    return [matches.get(number, 0.0) for number in range(len(texts))]
-
-
-def _shares_of_words(query: str, texts: Sequence[str]) -> list[float]:
-    """Return which share of the query's words each text has, also as a synonym or a compound."""
-    matches: list[dict[int, float]] = []
-    with closing(_new_index(texts)) as index:
-        for word in _words(query):
-            compounds = [term for term in _terms(query) if word in term]
-            matches.append(_matches(index, _terms(word) + compounds))
-    counts = Counter(number for of_word in matches for number in of_word)
-    return [counts[number] / max(1, len(matches)) for number in range(len(texts))]
-
-
-def _matches(index: Connection, terms: list[str]) -> dict[int, float]:
-    """Return the score of each text that has one of the terms, by the text's position."""
-    any_term = " OR ".join(f'"{term}"' for term in terms)
-    return dict(index.execute("SELECT rowid, -bm25(texts) FROM texts(?)", (any_term,)))
-
-
-def _new_index(texts: Sequence[str]) -> Connection:
-    """Return a database that has the texts in the full-text table ``texts``."""
+def _stems(words: Iterable[str]) -> dict[str, str]:
+    """Map each word to its stem, with the Porter stemmer of SQLite's full-text search (FTS5)."""
     # SQLite and its FTS5 are optional parts of Python, and only a search needs them.
     try:
         import sqlite3
     except ImportError:
         raise ConfigError(_NO_SEARCH) from None
-    index = sqlite3.connect(":memory:")
-    try:
-        index.execute("CREATE VIRTUAL TABLE texts USING fts5(text, tokenize=porter)")
-    except sqlite3.OperationalError:
-        index.close()
-        raise ConfigError(_NO_SEARCH) from None
-    rows = enumerate(map(_searchable, texts))
-    index.executemany("INSERT INTO texts (rowid, text) VALUES (?, ?)", rows)
-    return index
+    distinct = list(set(words))
+    with closing(sqlite3.connect(":memory:")) as database:
+        try:
+            database.execute("CREATE VIRTUAL TABLE words USING fts5(word, tokenize=porter)")
+        except sqlite3.OperationalError:
+            raise ConfigError(_NO_SEARCH) from None
+        database.execute("CREATE VIRTUAL TABLE stems USING fts5vocab(words, instance)")
+        database.executemany("INSERT INTO words (rowid, word) VALUES (?, ?)", enumerate(distinct))
+        stems = dict(database.execute("SELECT doc, term FROM stems"))
+    return {word: stems.get(number, word) for number, word in enumerate(distinct)}
