@@ -22,7 +22,7 @@ from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMA
 
 _LAUNCHER_ACTIONS = ("preflight/linux-desktop", "preflight/windows-launcher")
 _TIMEOUT_S = 15.0
-_POSIX = 'f=/etc/preflight/changed; [ ! -w "$f" ] || cat >"$f"'
+_POSIX = 'f=/etc/preflight/changed; [ ! -w "$f" ] || echo {token} >"$f"'
 _WINDOWS = Script(
     name="last-change",
     text="""\
@@ -44,13 +44,13 @@ async def announce_change(
         return
     if not (target.account.has_launcher or any(map(installs_launcher, tasks))):
         return
-    line = f"{uuid.uuid4()}\n"
+    token = uuid.uuid4()
     with suppress(PreflightError, TimeoutError):
         async with asyncio.timeout(_TIMEOUT_S):
             if target.info.runtime_kind == "posix-shell":
-                await target.exec(_POSIX, stdin=line.encode(), short=True)
+                await target.exec(_POSIX.format(token=token), short=True)
             else:
-                await cast("ScriptTarget", target).call(_WINDOWS, {"line": line})
+                await cast("ScriptTarget", target).call(_WINDOWS, {"line": f"{token}\n"})
 
 
 def _is_one_off(task: TaskSpec) -> bool:

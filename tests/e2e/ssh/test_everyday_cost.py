@@ -5,9 +5,10 @@ from unittest import mock
 import pytest
 
 from preflight.fetch.download import Fetch
+from preflight.launchers.last_change import announce_change
 from preflight.run.task import check_batching
 from preflight.targets.posix import lease
-from preflight.targets.ssh.shell import RemoteShell
+from preflight.targets.ssh.shell import ControlShell, RemoteShell
 from tests.bench.fetch import write_logs
 from tests.bench.handlers import GOAL, layouts
 from tests.support.bench_run import Usage
@@ -57,3 +58,27 @@ async def test_fetch_of_2000_small_files(folder, tmp_path, scripts):
     assert (len(fetch.results[0].files), fetch.results[0].errors) == (2000, [])
     assert scripts.call_count <= 4  # the listing, and the packs
     assert processes <= 100  # with room for the heartbeats of a slow run
+
+
+async def test_a_short_login_sends_no_heartbeat(servers, monkeypatch):
+    requests = mock.create_autospec(ControlShell.send, side_effect=ControlShell.send)
+    monkeypatch.setattr(ControlShell, "send", requests)
+    async with ssh_target(servers.get(), heartbeat_s=3600):
+        pass
+    assert [call.args[1][0] for call in requests.call_args_list] == ["W", "Q"]
+
+
+async def test_telling_the_launchers_of_a_change_takes_one_process():
+    task, costs = mock.Mock(key="font", id="", actions=()), []
+    with sshd() as server:
+        token = server.folder / "etc/preflight/changed"
+        token.parent.mkdir(exist_ok=True)
+        token.write_text("")
+        token.chmod(0o666)
+        for status in ("ok", "changed"):
+            before = Usage.of(server)
+            async with ssh_target(server, heartbeat_s=3600) as target:
+                await announce_change(target, [task], {"font": status})
+            costs.append(Usage.of(server).since(before).processes)
+        assert len(token.read_text().splitlines()) == 1
+    assert costs[1] - costs[0] == 1

@@ -662,7 +662,7 @@ class ControlShell:
         shell = cls(heartbeat_s, connection.endpoint.step_timeout(_CONTROL_READY_S))
         program = control_program(shell._token, heartbeat_s=heartbeat_s).encode()
         shell._channel = await _open_shell(connection, become, program, shell)
-        shell._send_heartbeat()
+        shell._schedule_heartbeat()  # the program's start counts as the first one
         return shell
 
     @property
@@ -763,12 +763,15 @@ class ControlShell:
 
     def _send_heartbeat(self) -> None:
         if self.usable:
-            self._has_missed_beats |= self._is_beat_overdue()
-            self._beat_at = time.time()
             self.send("H")
-            self._heartbeat = asyncio.get_running_loop().call_later(
-                self._heartbeat_s, self._send_heartbeat
-            )
+            self._schedule_heartbeat()
+
+    def _schedule_heartbeat(self) -> None:
+        self._has_missed_beats |= self._is_beat_overdue()
+        self._beat_at = time.time()
+        self._heartbeat = asyncio.get_running_loop().call_later(
+            self._heartbeat_s, self._send_heartbeat
+        )
 
     def _on_marker(self, fields: list[str]) -> None:
         match fields:
