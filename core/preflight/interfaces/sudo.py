@@ -92,3 +92,7 @@ class StartsSudoShells(Protocol):
         The shell itself runs the script, which must neither exit nor change its environment.
         """
         ...
+
+    def expect_no_sudo_commands(self) -> None:
+        """Say that nothing is likely to follow that script, so that sudo's shell need not stay."""
+        ...

@@ -38,6 +38,7 @@ from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import CheckOutcome, Counts, HealthChecked, HealthPhase
 from preflight.interfaces.logins import observe_logins
+from preflight.interfaces.sudo import StartsSudoShells
 from preflight.interfaces.target import NO_SHELL, Target
 from preflight.notes.keeper import NoteKeeper
 from preflight.plan.ansible_facts import usable_facts, wanted_facts
@@ -512,6 +513,8 @@ class TargetRun:
         """Return whether the checks' sudo works, no service has crashed, and no run has come."""
         if (scope := self._checked_scope) is None:
             return False
+        if isinstance(target, StartsSudoShells) and not self._plan.service_tasks:
+            target.expect_no_sudo_commands()  # reading the shared tracking files proves sudo
         await self._open_notes(target, scope)
         if self._note.is_overtaken_at_login():
             return False

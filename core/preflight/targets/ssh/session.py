@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
+import shlex
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import AsyncExitStack, closing
+from contextlib import AsyncExitStack, closing, suppress
 from functools import partial
 from typing import Protocol
 
-from preflight.errors import TargetError
+from preflight.errors import PreflightError, TargetError
 from preflight.events import TargetInfo
 from preflight.interfaces.sudo import PasswordSource
 from preflight.interfaces.target import (
@@ -38,11 +40,11 @@ from preflight.targets.posix.facts import FACTS, Probe, parse_facts, parse_probe
 from preflight.targets.posix.files import check_stream_exit
 from preflight.targets.posix.overlay import paths_on_overlay
 from preflight.targets.posix.shell import MAX_INLINE_BYTES, MAX_SCRIPT_BYTES
-from preflight.targets.posix.sudo import SudoAuthLock, effective_become, sudo_missing
-from preflight.targets.posix.work_shell import ShellPool
-from preflight.targets.ssh.connection import ConnectionPool
+from preflight.targets.posix.sudo import SudoAuthLock, SudoHandshake, effective_become, sudo_missing
+from preflight.targets.posix.work_shell import ShellPool, ignore
+from preflight.targets.ssh.connection import ConnectionPool, sudo_command
 from preflight.targets.ssh.files import Files, is_fed
-from preflight.targets.ssh.shell import Command, RemoteShell
+from preflight.targets.ssh.shell import MAX_LOGIN_OUTPUT_BYTES, SUDO_SHELL, Command, RemoteShell
 from preflight.targets.ssh.streams import StreamSender
 from preflight.targets.transfer import Upload
 
@@ -53,6 +55,7 @@ _MAX_STDIN_BYTES = 1024 * 1024  # longer input is sent as a file
 _PART_CHANNELS = 3
 _PART_OVERHEAD_BYTES = 2048  # its header and padding in an archive
 _QUIT_S = 2.0  # for the control shells to receive the request to quit
+_SUDO_SCRIPT_S = 20.0
 _DETECT_S = 5.0
 _DETECT = 'powershell -NoProfile -NonInteractive -Command "[Environment]::OSVersion.Platform"'
 
@@ -124,6 +127,7 @@ class PosixSession:
         self._sudo_source = sudo_source
         self._probe = Probe()
         self._sudo = SudoAuthLock()
+        self._expects_sudo_commands = True
         self._pools: dict[Become | None, ShellPool[RemoteShell]] = {}
 
     @property
@@ -168,9 +172,32 @@ class PosixSession:
             output = await self._shells(tried).first.start_with(script)
 
         needed = effective_become(become, self._sudo_password, is_root=self.account.uid == 0)
-        if needed and self.account.sudo:
-            await self._sudo.authorize(needed, start, self._sudo_source)
+        if not (needed and self.account.sudo):
+            return ""
+        source = self._sudo_source
+        password = source.password_for(needed.password) if source else needed.password
+        if not (password or self._expects_sudo_commands):
+            return await self._run_through_sudo(needed, script)
+        await self._sudo.authorize(needed, start, source)
         return output
+
+    def expect_no_sudo_commands(self) -> None:
+        """See :class:`StartsSudoShells`."""
+        self._expects_sudo_commands = False
+
+    async def _run_through_sudo(self, become: Become, script: str) -> str:
+        """Call sudo from the login's shell, in one round trip instead of three for new shells.
+
+        Return "" if that fails. The caller then runs the script as a command, which reports why.
+        """
+        text = shlex.quote(f"{{ {script}\n}} </dev/null")  # sudo would log it as an argument
+        sudo = sudo_command(SudoHandshake(become, ignore), SUDO_SHELL)
+        with suppress(PreflightError, TimeoutError):
+            async with asyncio.timeout(_SUDO_SCRIPT_S):
+                command = f"printf %s {text} | {sudo}"
+                result = await self.exec(command, short=True, keep_bytes=MAX_LOGIN_OUTPUT_BYTES)
+                return "" if result.truncated else result.text
+        return ""
 
     async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
         """See :class:`MayDiscardChanges`."""

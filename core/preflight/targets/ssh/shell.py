@@ -80,8 +80,11 @@ _INQUIRY_S = 5.0  # to reconnect and look for an interrupted operation
 _REUSE_S = 0.5  # for the work shell to notice that its operation was killed
 _DISCARD_S = 2.0  # for a script to notice that its data has ended early, and to clean up
 _STOP_S = _START_S + _KILL_REPLY_S + 2 * _FALLBACK_S + _FALLBACK_CLOSE_S + _REUSE_S + 1
-_MAX_LOGIN_OUTPUT_BYTES = 1024 * 1024
 _QUOTED_OUTPUT_CHARS = 2000
+
+MAX_LOGIN_OUTPUT_BYTES = 1024 * 1024
+SUDO_SHELL = f"{RESTORE_LOCALE}; exec /bin/sh"
+"""What sudo runs: a shell that reads its commands from stdin."""
 
 
 class Command(msgspec.Struct, frozen=True):
@@ -513,7 +516,7 @@ class RemoteShell:
         shell, output = WorkShell(), bytearray()
 
         def collect(data: bytes) -> None:
-            if len(output) < _MAX_LOGIN_OUTPUT_BYTES:
+            if len(output) < MAX_LOGIN_OUTPUT_BYTES:
                 output.extend(data)
 
         boot = shell.begin(collect, collect)
@@ -821,6 +824,6 @@ async def _open_shell(
     else:
         shares_output = isinstance(shell, WorkShell) and become.user != "root"
         before = SHARE_OUTPUT if shares_output else ""
-        await channel.open_with_sudo(connection, become, f"{RESTORE_LOCALE}; exec /bin/sh", before)
+        await channel.open_with_sudo(connection, become, SUDO_SHELL, before)
         channel.write(program)
     return channel

@@ -95,6 +95,11 @@ class SshTarget:
             return await self._session.start_sudo_shell(become, script)
         return ""
 
+    def expect_no_sudo_commands(self) -> None:
+        """See :class:`StartsSudoShells`."""
+        if isinstance(self._session, StartsSudoShells):
+            self._session.expect_no_sudo_commands()
+
     @property
     def info(self) -> TargetInfo:
         """The system that the probe identified."""
