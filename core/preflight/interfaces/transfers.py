@@ -177,7 +177,7 @@ class OutdatedCheckError(Exception):
 
 
 class LockoutError(TargetError):
-    """A write has left a file as it was, because its owner would have lost access."""
+    """A write has left a file as it was, because its owner or group would have lost access."""
 
     def __init__(self, warning: NamedWarning) -> None:
         super().__init__(warning.text)
@@ -196,7 +196,7 @@ class Meter:
         self.is_preparing = False  # files are being read or built, so an idle line is no stall
         self._unconfirmed: tuple[Sequence[Part], int, int] | None = None
         self.warnings: list[NamedWarning] = []  # for the operator, once the transfer has succeeded
-        self.guards_owner = False  # a write must not lock out the owner of the old file
+        self.guards_owner = False  # a write must not lock out the old file's owner or group
         self.precondition = ""  # a script that an SSH target runs before it writes the file
         self._sent_bytes = 0
         self._timer: asyncio.TimerHandle | None = None

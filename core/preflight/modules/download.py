@@ -338,7 +338,7 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
             if state.missing_parents:
                 await permissions.create_parents(path, ctx)
             outcome = await _download(params, state, ctx)
-        found, script = None, permissions.apply_script(path)
+        found, script = None, permissions.restoring_mode(state).apply_script(path)
         if diff.steps and not outcome.is_replaced:  # at most its permissions are left to change
             found = params.as_downloaded(state)
             if not self.diff(params, found).changes:

@@ -253,8 +253,9 @@ _LOCKED_OUT = "locked-out="
 # chown clears setuid and setgid, so it runs before chmod. If it fails, those bits are dropped, and
 # if the group is lost too, the mode is reduced as in mode_for_other_group.
 #
-# guard_owner follows keep_access, before the rename. With $GUARD, it exits if the mode $2 would
-# lock out the former owner of the file $1. It is the shell's form of locks_out.
+# guard_access follows keep_access, before the rename. With $GUARD, it exits if the mode $2 would
+# lock an account out of the file $1. $3 is set if the task states the mode, and $4 if it states the
+# group. It is the shell's form of locks_out_owner and locks_out_group.
 KEEP_ACCESS = compact(
     ACL
     + TRY_CHMOD
@@ -285,13 +286,24 @@ keep_access() {
       try_chmod "$mode" "$model" && copy_acl "$model" "$2" "$M"
   )
 }
-guard_owner() {
+guard_access() {
   [ -n "$lost" ] && [ -n "${GUARD:-}" ] || return 0
-  case ${owner%:*} in 0 | "${new_owner%:*}") return 0 ;; esac
-  case $(ls -ld "${1%/*}/") in d????w* | d???????w*) needed=4 ;; *) needed=6 ;; esac
-  [ $(((0${old%%:*} >> 6) & needed & ~((0$2 >> 3) | 0$2))) != 0 ] || return 0
+  case $(ls -ld "${1%/*}/") in d????w* | d???????w*) needed=5 ;; *) needed=7 ;; esac
+  had=0${old%%:*} gets=$(((0$2 >> 3) | 0$2))
+  if [ -z "${4:-}" ] && groups=$(id -G -- "${lost%:*}" 2>/dev/null); then
+    case " $groups " in *" ${new_owner#*:} "*) ;; *) gets=0$2 ;; esac
+  fi
+  case ${owner%:*} in
+    0 | "${new_owner%:*}") ;;
+    *) [ $(((had >> 6) & needed & 6 & ~gets)) = 0 ] || locked_out "owner ${lost%:*}" ;;
+  esac
+  [ -z "$3${4:-}" ] && [ "${new_owner#*:}" != "${owner#*:}" ] || return 0
+  [ "${owner#*:}" = 0 ] && ! has_acl "$1" || had=$(((had >> 3) | had))
+  case $lost in *:UNKNOWN) lost=$owner ;; esac
+  [ $((had & needed & ~0$2)) = 0 ] || locked_out "group ${lost#*:}"
+}
 """
-    + f'echo "{_LOCKED_OUT}${{lost%:*}}" >&2; exit 90\n}}\n'
+    + f'locked_out() {{ echo "{_LOCKED_OUT}$1" >&2; exit 90; }}\n'
 )
 
 DIE = r"""
@@ -348,14 +360,41 @@ def owner_warning(path: str, owner: str) -> NamedWarning:
     )
 
 
-def locks_out(owner: str, old_mode: int, new_mode: int, *, in_shared_folder: bool) -> bool:
-    """Return whether ``owner`` loses access to a file if another account becomes its owner.
+def _needed_rights(*, in_shared_folder: bool) -> int:
+    """In a shared folder, an account need not write to a file, because it can replace it."""
+    return 0o5 if in_shared_folder else 0o7
 
-    The account is taken to be in the file's group. In a shared folder, it need not write to the
-    file, because it can replace the file in turn.
+
+def locks_out_owner(
+    owner: str, old_mode: int, new_mode: int, *, in_group: bool, in_shared_folder: bool
+) -> bool:
+    """Return whether ``owner`` can no longer read or write a file that passes to another account.
+
+    ``in_group`` says whether ``owner`` is in the new file's group. That is assumed of an ID without
+    an account, such as a container's.
     """
-    needed = old_mode >> 6 & (0o4 if in_shared_folder else 0o6)
-    return owner not in ("root", "0") and bool(needed & ~(new_mode >> 3 | new_mode))
+    had = old_mode >> 6 & 0o6 & _needed_rights(in_shared_folder=in_shared_folder)
+    gets = new_mode >> 3 | new_mode if in_group else new_mode
+    return owner not in ("root", "0") and bool(had & ~gets)
+
+
+def locks_out_group(gid: str, mode: int, *, has_acl: bool, in_shared_folder: bool) -> bool:
+    """Return whether an account loses access to a file with ``mode`` that loses its group.
+
+    Root's group has no member to lock out, but an ACL's accounts depend on the group's rights too.
+    """
+    had = mode >> 3 | mode if gid != "0" or has_acl else mode
+    needed = _needed_rights(in_shared_folder=in_shared_folder)
+    return bool(had & needed & ~mode_for_other_group(mode))
+
+
+def lost_group_warning(path: str, group: str) -> NamedWarning:
+    """Return the refusal to replace a file if accounts would lose access along with its group."""
+    return Warn.OWNER_NOT_KEPT.saying(
+        f"{path} belongs to the group {group}, and only root or a member could keep that group "
+        "when it is replaced, so other accounts would lose access: set become: true, or set the "
+        "group or mode that the new file should have"
+    )
 
 
 def foreign_file_warning(path: str, owner: str, *, loses_access: bool) -> NamedWarning:
@@ -367,9 +406,12 @@ def foreign_file_warning(path: str, owner: str, *, loses_access: bool) -> NamedW
 
 
 def expect_no_lockout(path: str, stderr: bytes) -> None:
-    """Raise :class:`LockoutError` if ``guard_owner`` has stopped a script."""
-    if found := re.search(f"(?m)^{_LOCKED_OUT}(.+)", stderr.decode("utf-8", "replace")):
+    """Raise :class:`LockoutError` if ``guard_access`` has stopped a script."""
+    text = stderr.decode("utf-8", "replace")
+    if found := re.search(f"(?m)^{_LOCKED_OUT}owner (.+)", text):
         raise LockoutError(foreign_file_warning(path, found[1], loses_access=True))
+    if found := re.search(f"(?m)^{_LOCKED_OUT}group (.+)", text):
+        raise LockoutError(lost_group_warning(path, found[1]))
 
 
 def access_warnings(path: str, stderr: bytes) -> list[NamedWarning]:
@@ -396,7 +438,7 @@ overwrite() (
 """
 
 # Renames $temporary over $path. If the owner cannot be kept, another account's private file is
-# refused, and so is what guard_owner forbids. Any other new owner is reported.
+# refused, and so is what guard_access forbids. Any other new owner is reported.
 REPLACE = compact(
     FLUSH
     + _STORE
@@ -409,7 +451,7 @@ if [ -n "$M" ]; then mode=$M chmod=chmod; else mode=644 chmod=try_chmod; fi
 if [ -n "$old" ]; then
   keep_access "$path" "$temporary" || exit 92
   [ -z "$lost" ] || [ "${new_owner%:*}" = "${owner%:*}" ] || [ -r "$path" ] || die "$foreign"
-  guard_owner "$path" "$mode"
+  guard_access "$path" "$mode" "$M"
 fi
 # Without $M, a lost owner and special bits, the mode that cp has copied is the final one.
 if [ -z "$has_copied_mode" ] || [ -n "$M$lost" ] || [ "${#mode}" -gt 3 ]; then

@@ -101,6 +101,8 @@ printf 'home=%s\n' "$(cd -P "${HOME:-/}" 2>/dev/null && pwd)"
 cd -P "$dir/" || exit
 printf 'root=%s\n' "${PWD%/}${p#"$dir"}"
 [ -w . ] && echo writable=yes
+[ -O . ] && echo own_uid=yes
+[ -G . ] && echo own_gid=yes
 find_heir; [ -z "$heir" ] || echo "heir=$heir"
 """
     + f'[ -z "$heir" ] || echo "heir_name={HEIR_NAME}"'
@@ -454,7 +456,9 @@ printf '%s\\000' {listed} | ({_digests_script(path, names, _EACH_DIGEST, flush=T
             )
         if records:
             top = tree.entries.pop("")
-            tree.device, tree.mode, tree.uid = top.device, top.mode, top.uid
+            tree.device, tree.mode, tree.uid, tree.gid = top.device, top.mode, top.uid, top.gid
+            tree.own_uid = top.uid if "own_uid" in values else ""
+            tree.own_gid = top.gid if "own_gid" in values else ""
         return tree
 
 

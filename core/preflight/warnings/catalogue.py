@@ -454,13 +454,14 @@ class Warn(WarningName):
     """
 
     OWNER_NOT_KEPT = Declared("owner_not_kept", Default.GUARD, Topic.RUNS)
-    """A task without root privileges would replace another account's file, and that account would
-    lose access.
+    """A task without root privileges would replace a file whose owner or group it cannot keep, and
+    another account would lose access. preflight leaves the file as it is.
 
-    **Fix:** To keep the owner, set `become: true`.
+    **Fix:** To keep the owner and the group, set `become: true`. If the group's members no longer
+    need the file, set the `owner`, `group` or `mode` that the new file should have.
 
-    If the former owner can still use the file, for example in a folder that a group shares, the
-    file is replaced with a warning.
+    If nobody loses access, for example in a folder that a group shares, the file is replaced with a
+    warning. See [the exact rule](limits.md#the-mode-group-and-acl-of-a-replaced-file).
     """
 
     RETRY_DIFFERS = Declared("retry_differs", Default.WARN, Topic.RUNS)

@@ -1,23 +1,28 @@
-"""No write takes a file from an owner who would lose access, and a near miss still runs."""
+"""No write takes a file from an owner or a group that would lose access. A near miss still runs."""
 
+import hashlib
 import json
 import os
+import shutil
+import stat
 import sys
 import tempfile
 from pathlib import Path
 
 import pytest
 
+from tests.support.acl import set_acl
 from tests.support.command import RunningCommand, preflight
+from tests.support.content import FILM, web
 from tests.support.fleet import inventory
 from tests.support.ssh_fixtures import servers
 
-__all__ = ["servers"]
+__all__ = ["servers", "web"]
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="only root can act for other accounts")
 
 LOCAL = {"inventory": {"hosts": [{"name": "a", "transport": "local"}]}}
-NOBODY_ID, OWNER_ID = 65534, 4321
+NOBODY_ID, OWNER_ID, DAEMON_ID = 65534, 4321, 1
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 OLD, NEW = "# old\n", f"# old\n{KEY}\n"
 WRITERS = ["file", "large file", "authorized_key", "plugin", "sync"]
@@ -34,6 +39,7 @@ class Writer:
 
 serve(Writer)
 """
+FILM_SHA256 = hashlib.sha256(FILM).hexdigest()
 WITHOUT_CHOWN = ["setpriv", "--bounding-set=-chown"]
 
 
@@ -50,17 +56,25 @@ def file():
         yield path
 
 
-def project(folder, writer, file, *, config=LOCAL, user="nobody", **keys):
+def project(folder, writer, file, *, config=LOCAL, user="nobody", params=None, **keys):
     """Write a playbook that replaces ``file``, and return the arguments for running it."""
     (folder / "source").mkdir(exist_ok=True)
     (folder / "source/settings").write_text(NEW + "\n" * (5 << 20 if "large" in writer else 0))
+    if writer == "archive":
+        shutil.make_archive(str(folder / "packed"), "zip", folder / "source")
     task = {
+        "file_line": {"file_line": {"path": str(file), "line": KEY}},
+        "file_key": {"file_key": {"path": str(file), "format": "ini", "values": {"a": 1}}},
+        "download": {"download": {"dest": str(file), "checksum": FILM_SHA256}},
+        "archive": {"archive": {"dest": str(file.parent), "src": "packed.zip"}},
         "file": {"file": {"dest": str(file), "content": NEW}},
         "large file": {"file": {"dest": str(file), "src": "source/settings"}},
         "authorized_key": {"authorized_key": {"user": "nobody", "path": str(file), "key": KEY}},
         "plugin": {"module": "writer", "params": {"path": str(file), "content": NEW}},
         "sync": {"sync": {"dest": str(file.parent), "src": "source"}},
     }[writer]
+    if params:
+        next(iter(task.values())).update(params)
     become = {"become": {"user": user}} if user else {}
     (folder / "preflight.yml").write_text(json.dumps(config))
     (folder / "site.yml").write_text(json.dumps({"tasks": [task | become | keys]}))
@@ -71,10 +85,10 @@ def project(folder, writer, file, *, config=LOCAL, user="nobody", **keys):
     return ["site.yml"]
 
 
-def expect_refused(done, file):
+def expect_refused(done, file, uid=OWNER_ID):
     assert done.code == 1, done
     assert "--ignore-warning owner_not_kept" in " ".join((done.out + done.err).split()), done
-    assert (file.read_text(), file.stat().st_uid) == (OLD, OWNER_ID)
+    assert (file.read_text(), file.stat().st_uid) == (OLD, uid)
     assert os.listdir(file.parent) == [file.name]
 
 
@@ -145,3 +159,99 @@ def test_login_without_root_is_refused_over_ssh(tmp_path, file, servers, writer)
     expect_refused(preflight(tmp_path, "apply", *args), file)
     file.parent.chmod(0o775)
     expect_replaced(preflight(tmp_path, "apply", *args), file, uid)
+
+
+def give(file, uid, gid, mode):
+    os.chown(file, uid, gid)
+    file.chmod(mode)
+
+
+def access(file):
+    return file.stat().st_gid, stat.S_IMODE(file.stat().st_mode)
+
+
+def expect_group_kept(done, file, uid=NOBODY_ID, gid=OWNER_ID):
+    expect_refused(done, file, uid)
+    assert "belongs to the group" in " ".join((done.out + done.err).split()), done
+    assert access(file) == (gid, 0o640)
+
+
+@pytest.mark.parametrize("writer", [*WRITERS, "file_line", "file_key", "download", "archive"])
+def test_file_is_not_taken_from_the_group_that_reads_it(tmp_path, file, web, writer):
+    give(file, NOBODY_ID, OWNER_ID, 0o640)
+    params = {"url": web.url} if writer == "download" else None
+    args = project(tmp_path, writer, file, params=params)
+    expect_group_kept(preflight(tmp_path, "apply", *args), file)
+
+
+@pytest.mark.parametrize("writer", ["file", "sync"])
+@pytest.mark.parametrize("folder_group", [NOBODY_ID, OWNER_ID])
+def test_dry_run_predicts_the_loss_of_the_group(tmp_path, file, writer, folder_group):
+    give(file, NOBODY_ID, OWNER_ID, 0o640)
+    os.chown(file.parent, -1, folder_group)
+    expect_group_kept(preflight(tmp_path, "check", *project(tmp_path, writer, file)), file)
+
+
+def test_sync_does_not_take_a_file_of_root_from_its_group(tmp_path, file):
+    give(file, 0, OWNER_ID, 0o640)
+    expect_group_kept(preflight(tmp_path, "apply", *project(tmp_path, "sync", file)), file, 0)
+
+
+def test_local_write_does_not_take_a_file_from_its_group(tmp_path, file):
+    give(file, 0, OWNER_ID, 0o640)
+    args = ["apply", *project(tmp_path, "plugin", file, user="")]
+    with RunningCommand(tmp_path, args, before=WITHOUT_CHOWN) as command:
+        expect_group_kept(command.end(), file, 0)
+
+
+@pytest.mark.parametrize("writer", ["file", "sync"])
+def test_naming_the_group_that_cannot_be_kept_does_not_lose_it(tmp_path, file, writer):
+    give(file, NOBODY_ID, OWNER_ID, 0o640)
+    args = project(tmp_path, writer, file, params={"group": OWNER_ID, "mode": "0640"})
+    expect_group_kept(preflight(tmp_path, "apply", *args), file)
+
+
+@pytest.mark.parametrize("writer", ["file", "sync"])
+@pytest.mark.parametrize(
+    ("params", "mode"),
+    [({"mode": "0644"}, 0o644), ({"group": NOBODY_ID}, 0o640), ({"owner": "nobody"}, 0o600)],
+    ids=["mode", "group", "owner"],
+)
+def test_task_that_states_the_permissions_replaces_the_file(tmp_path, file, writer, params, mode):
+    give(file, NOBODY_ID, OWNER_ID, 0o640)
+    args = project(tmp_path, writer, file, params=params)
+    expect_replaced(preflight(tmp_path, "apply", *args), file)
+    assert access(file) == (NOBODY_ID, mode)
+
+
+@pytest.mark.parametrize("writer", ["file", "sync"])
+def test_setgid_folder_keeps_the_group(tmp_path, file, writer):
+    give(file, NOBODY_ID, OWNER_ID, 0o640)
+    give(file.parent, NOBODY_ID, OWNER_ID, 0o2755)
+    expect_replaced(preflight(tmp_path, "apply", *project(tmp_path, writer, file)), file)
+    assert access(file) == (OWNER_ID, 0o640)
+
+
+@pytest.mark.parametrize("writer", ["plugin", "sync"])
+def test_group_of_root_matters_only_with_an_acl(tmp_path, file, writer):
+    give(file, NOBODY_ID, 0, 0o640)
+    args = project(tmp_path, writer, file)
+    expect_replaced(preflight(tmp_path, "apply", *args), file)
+    file.write_text(OLD)
+    give(file, NOBODY_ID, 0, 0o600)
+    set_acl(file)
+    expect_group_kept(preflight(tmp_path, "apply", *args), file, gid=0)
+
+
+@pytest.mark.parametrize("writer", ["file", "plugin", "sync"])
+def test_group_gives_no_access_to_an_owner_who_is_not_in_it(tmp_path, file, writer):
+    give(file, DAEMON_ID, NOBODY_ID, 0o640)
+    file.parent.chmod(0o775)
+    expect_refused(preflight(tmp_path, "apply", *project(tmp_path, writer, file)), file, DAEMON_ID)
+
+
+def test_download_gives_the_stated_group_the_rights_of_the_old_one(tmp_path, file, web):
+    give(file, NOBODY_ID, OWNER_ID, 0o640)
+    args = project(tmp_path, "download", file, params={"url": web.url, "group": NOBODY_ID})
+    assert preflight(tmp_path, "apply", *args).code == 0
+    assert (file.read_bytes() == FILM, access(file)) == (True, (NOBODY_ID, 0o640))

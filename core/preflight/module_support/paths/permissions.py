@@ -26,7 +26,9 @@ from preflight.scripting.posix import (
     STAT,
     expect_no_lockout,
     foreign_file_warning,
-    locks_out,
+    locks_out_group,
+    locks_out_owner,
+    lost_group_warning,
     mode_for_other_group,
     owner_warning,
 )
@@ -64,7 +66,7 @@ rm -f -- "$copy" && (umask 077; set -C; : >"$copy") || exit
 [ -O "$copy" ] || exit 0
 old=$(stat_of "$path") M=
 cat <"$path" >"$copy" && keep_access "$path" "$copy" && try_chmod "$mode" "$copy" || exit
-guard_owner "$path" "${final_mode:-$mode}"
+guard_access "$path" "${final_mode:-$mode}" "$final_mode" "$final_group"
 { flush "$copy" || :; } && mv -f -- "$copy" "$path" && echo taken
 """
 
@@ -75,16 +77,6 @@ def reserved_warning(path: str) -> NamedWarning:
     return Warn.PRIVATE_FILE_IN_HOME.saying(
         f"{problem}: set owner to that account, or to root if that is intended"
     )
-
-
-def foreign_file_warnings(
-    path: str, owner: str, modes: tuple[int, int], ctx: TaskContext, *, in_shared_folder: bool
-) -> list[NamedWarning]:
-    """Refuse in the check what the write would refuse. ``modes`` are the old and the new one."""
-    loses_access = locks_out(owner, *modes, in_shared_folder=in_shared_folder)
-    if not (loses_access or ctx.dry_run):
-        return []  # an apply warns if the owner has really changed
-    return unless_prepared(foreign_file_warning(path, owner, loses_access=loses_access), path, ctx)
 
 
 def executable_mode(mode: int) -> int:
@@ -272,14 +264,51 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         return [reserved_warning(path)]
 
     def owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
-        """Return the warning for a file that is about to be taken from another account."""
-        if not state.is_foreign or self.owner is not None:
-            return []
-        modes = state.mode, state.mode if self.mode is None else self.mode
+        """Refuse in the check what the write would refuse. A dry run also warns of a new owner."""
         owner = state.uid if state.owner == "UNKNOWN" else state.owner
-        return foreign_file_warnings(
-            path, owner, modes, ctx, in_shared_folder=state.in_shared_folder
+        group = state.gid if state.group == "UNKNOWN" else state.group
+        if self._locks_out_owner(state):
+            warning = foreign_file_warning(path, owner, loses_access=True)
+        elif self._locks_out_group(state):
+            warning = lost_group_warning(path, group)
+        elif state.is_foreign and self.owner is None and ctx.dry_run:
+            warning = foreign_file_warning(path, owner, loses_access=False)
+        else:
+            return []  # an apply warns if the owner has really changed
+        return unless_prepared(warning, path, ctx)
+
+    def locks_out(self, state: PathState) -> bool:
+        """Return whether replacing the file would take from an account the access that it has."""
+        return self._locks_out_owner(state) or self._locks_out_group(state)
+
+    def _locks_out_owner(self, state: PathState) -> bool:
+        is_outside = self._has_group(state) and (state.loses_group or state.owner_outside_group)
+        return (state.is_foreign and self.owner is None) and locks_out_owner(
+            state.uid,
+            state.mode,
+            self.mode_for(state.mode),
+            in_group=not is_outside,
+            in_shared_folder=state.in_shared_folder,
         )
+
+    def _locks_out_group(self, state: PathState) -> bool:
+        """A task that states an owner, a fixed mode or another group has decided who has access.
+
+        One that states the file's own group would replace the file, and only then fail to set it.
+        """
+        if not (state.loses_group and self._has_group(state)):
+            return False
+        has_fixed_mode = self.mode is not None and self.relative_mode is None
+        if self.group is None and (has_fixed_mode or self.owner is not None):
+            return False
+        mode, is_shared = self.mode_for(state.mode), state.in_shared_folder
+        return locks_out_group(state.gid, mode, has_acl=state.has_acl, in_shared_folder=is_shared)
+
+    def restoring_mode(self, state: PathState) -> Permissions:
+        """Give the task's group the rights of the old group, which a write takes from the file."""
+        if self.mode is None and state.loses_group and not self._has_group(state):
+            return msgspec.structs.replace(self, mode=state.mode & 0o777)
+        return self
 
     async def take_over(self, state: PathState, ctx: TaskContext) -> None:
         """Become the owner of another account's file, which a write would otherwise refuse."""
@@ -289,7 +318,8 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         final_mode = "" if self.mode is None else f"{self.mode:o}"
         with ctx.guarding_owner() as is_guarded:
             guard = "1" if is_guarded and self.owner is None else ""
-            variables = f"path={quote_path(path)} final_mode={final_mode} GUARD={guard}"
+            final = assign(final_mode=final_mode, final_group=self.group)
+            variables = f"path={quote_path(path)} GUARD={guard} {final}"
             result = await ctx.exec(f"{FLUSH}{STAT}{KEEP_ACCESS}{variables}{_TAKE_OVER}")
             expect_no_lockout(path, result.stderr)
         expect(result, f"cannot replace {path}, which belongs to {state.owner}")
@@ -299,6 +329,9 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
     async def prepare_write(self, state: PathState, ctx: TaskContext) -> int | None:
         """Return the mode to write a file with, so that it is safe until :meth:`apply_script`."""
         await self.take_over(state, ctx)
+        is_mode_kept = self.mode is None or (self.relative_mode and self.mode == state.mode)
+        if is_mode_kept and state.loses_group and (self.owner or not self._has_group(state)):
+            return mode_for_other_group(state.mode)  # without a mode, the write would refuse
         if self.mode is None:
             return None
         if not self._has_group(state):
@@ -306,7 +339,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         if not self._has_owner(state):
             return self.mode & 0o777  # setuid is meant for the new owner
         # A relative mode that changes nothing also works on a disk that refuses chmod.
-        return None if self.relative_mode and self.mode == state.mode else self.mode
+        return None if is_mode_kept else self.mode
 
     def apply_script(self, path: str) -> str:
         """Return a script that sets the permissions.

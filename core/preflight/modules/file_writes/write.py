@@ -135,7 +135,7 @@ class FileWrite(msgspec.Struct, frozen=True, kw_only=True):
                     return written._replace(inspection=await ctx.exec(then, short=True))
                 return written
             _, sent_bytes = await put()
-        finish += permissions.apply_script(path)
+        finish += permissions.restoring_mode(found).apply_script(path)
         error = f"cannot set the permissions of {path}"
         answer = await run_and_inspect(finish, inspection, ctx, error=error, short=True)
         return Written(answer, sent_bytes)

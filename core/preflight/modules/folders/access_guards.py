@@ -1,4 +1,4 @@
-"""Refuse a copy of a folder that would publish a private file, or lock a file's owner out."""
+"""Refuse a copy of a folder that would publish a private file, or lock an account out."""
 
 from __future__ import annotations
 
@@ -9,10 +9,13 @@ from functools import partial
 from preflight.advice import ParamAdvice
 from preflight.builtin_actions import folder_rules
 from preflight.interfaces.module import TaskContext
-from preflight.module_support.paths.inspection import parse_path, path_script, unless_prepared
-from preflight.module_support.paths.permissions import Permissions, foreign_file_warnings
-from preflight.module_support.script_output import expect
-from preflight.scripting.posix import mode_for_other_group
+from preflight.module_support.paths.inspection import (
+    PathState,
+    parse_path,
+    path_script,
+    unless_prepared,
+)
+from preflight.module_support.paths.permissions import Permissions
 from preflight.sources.private import is_dotfile, private_among, shared_by_umask
 from preflight.sources.private_keys import holds_private_key
 from preflight.system.listing import first_few
@@ -123,31 +126,36 @@ def _is_closed(name: str, goal: Goal, items: Items) -> bool:
 async def _owner_warnings(
     goal: Goal, dest: Tree, written: Collection[str], permissions: Permissions, ctx: TaskContext
 ) -> list[NamedWarning]:
-    """Refuse the first file whose owner would lose access. The update warns of the others."""
+    """Refuse the first file to which an account would lose access. The update warns of others.
+
+    The listing rules out most files. Of the rest, one is inspected for all that look alike.
+    """
     login = ctx.target.account.uid
-    if permissions.owner or (ctx.become.user == "root" if ctx.become else login <= 0):
+    if ctx.become.user == "root" if ctx.become else login <= 0:
         return []
-    own = None if ctx.become else str(login)
-    replaced = {
-        name: old
-        for name in written
-        if (old := dest.entries.get(name)) and old.kind == "file" and old.uid != own
-    }
-    if not replaced:
-        return []
-    result = await ctx.exec("id -u && id -G", short=True)
-    expect(result, "cannot look up the account that the task runs as")
-    uid, *groups = result.text.split()
-    for name, old in replaced.items():
-        if uid in ("0", old.uid):
+    own_uid = dest.own_uid if ctx.become else str(login)
+    samples: dict[tuple[object, ...], str] = {}
+    for name in written:
+        if (old := dest.entries.get(name)) is None or old.kind != "file":
             continue
         folder = dest.entries.get(parent_of(name)) or dest
-        keeps_group = permissions.group or old.gid in groups or folder.mode & stat.S_ISGID
-        kept_mode = old.mode if keeps_group else mode_for_other_group(old.mode)
-        modes = old.mode, permissions.mode_for(kept_mode)
-        is_shared = bool(folder.mode & (stat.S_IWGRP | stat.S_IWOTH))
+        is_inherited = folder.mode & stat.S_ISGID and folder.gid == old.gid
+        at_worst = PathState(
+            mode=old.mode,
+            uid=old.uid,
+            gid=old.gid,
+            is_foreign=old.uid != own_uid,
+            in_shared_folder=bool(folder.mode & (stat.S_IWGRP | stat.S_IWOTH)),
+            loses_group=old.gid != dest.own_gid and not is_inherited,
+            has_acl=True,
+            owner_outside_group=True,
+        )
+        if permissions.locks_out(at_worst):
+            samples.setdefault((old.mode, old.uid, old.gid, folder.mode, folder.gid), name)
+    for name in samples.values():
         path = f"{goal.path}/{name}"
-        found = foreign_file_warnings(path, old.uid, modes, ctx, in_shared_folder=is_shared)
+        state = parse_path(path, await ctx.exec(path_script(path, ctx), short=True))
+        found = permissions.owner_warnings(path, state, ctx)
         if any(not warning.is_advisory for warning in found):
             return found
     return []

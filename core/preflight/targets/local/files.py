@@ -19,7 +19,9 @@ from preflight.scripting.posix import (
     OWNER_ERROR,
     chmod_error,
     foreign_file_warning,
-    locks_out,
+    locks_out_group,
+    locks_out_owner,
+    lost_group_warning,
     mode_for_other_group,
     owner_warning,
 )
@@ -65,7 +67,7 @@ def write_file(upload: Upload, temporary_name: str, mode: int | None) -> None:
             _set_permissions(temporary, mode, destination, old)
             _sync(file)
         if old is not None and current_meter().guards_owner:
-            _guard_owner(upload.path, old, Path(temporary))
+            _guard_access(upload.path, old, Path(temporary), mode)
         stop_if_cancelled()
         _replace(temporary, destination, mode)
     finally:
@@ -75,14 +77,40 @@ def write_file(upload: Upload, temporary_name: str, mode: int | None) -> None:
         current_meter().warnings.append(owner_warning(upload.path, _owner(old)))
 
 
-def _guard_owner(path: str, old: os.stat_result, temporary: Path) -> None:
-    """Raise if the owner of the ``old`` file could not use the file that is to replace it."""
+def _guard_access(path: str, old: os.stat_result, temporary: Path, mode: int | None) -> None:
+    """Raise if an account could use the ``old`` file, but not the file that is to replace it."""
     new = temporary.stat()
-    if new.st_uid == old.st_uid:
+    if _owner(new) == _owner(old):
         return
     is_shared = bool(temporary.parent.stat().st_mode & (stat.S_IWGRP | stat.S_IWOTH))
-    if locks_out(str(old.st_uid), old.st_mode, new.st_mode, in_shared_folder=is_shared):
-        raise LockoutError(foreign_file_warning(path, str(old.st_uid), loses_access=True))
+    uid, gid = str(old.st_uid), str(old.st_gid)
+    in_group = _may_be_member(old.st_uid, new.st_gid)
+    if new.st_uid != old.st_uid and locks_out_owner(
+        uid, old.st_mode, new.st_mode, in_group=in_group, in_shared_folder=is_shared
+    ):
+        raise LockoutError(foreign_file_warning(path, uid, loses_access=True))
+    loses_group = new.st_gid != old.st_gid and mode is None
+    if loses_group and locks_out_group(
+        gid, old.st_mode, has_acl=_has_acl(path), in_shared_folder=is_shared
+    ):
+        raise LockoutError(lost_group_warning(path, gid))
+
+
+def _may_be_member(uid: int, gid: int) -> bool:
+    if sys.platform != "win32":
+        import pwd
+
+        with contextlib.suppress(KeyError):
+            account = pwd.getpwuid(uid)
+            return gid in os.getgrouplist(account.pw_name, account.pw_gid)
+    return True
+
+
+def _has_acl(path: str) -> bool:
+    if sys.platform == "linux":
+        with contextlib.suppress(OSError):  # unsupported
+            return _ACL in os.listxattr(path)
+    return False
 
 
 def _owner(status: os.stat_result) -> str:

@@ -103,16 +103,52 @@ fi
 """)
 _UMASK = '[ $kind != missing ] || add "umask=$(umask)"'
 
+# Reports who could still use the file $p if this account, which is not root, replaced it.
+#
+# A new file gets its folder's group if the folder is setgid, on BSD, and on a file system without
+# owners. If the folder has the file's group, only the file systems that are listed here are
+# therefore known to lose that group. On any other, the write itself finds out.
+_FORESEE_ACCESS = r"""
+loses_group() {
+  [ ! -G "$p" ] || return 1
+  case " $(id -G) " in *" $gid "*) return 1 ;; esac
+  [ "${4:-}" = "$gid" ] || return 0
+  [ ! -g "$dir" ] || return 1
+  case $(stat -f -c %T "$dir" 2>/dev/null) in
+    ext* | xfs | btrfs | f2fs | zfs | tmpfs | overlay* | nfs) return 0 ;;
+  esac
+  return 1
+}
+foresee_access() {
+  user=${stat#*:*:*:} gid=${stat#*:*:}
+  user=${user%:*} gid=${gid%%:*} path=$p
+  follow; dir=${path%/*}/
+  listing=$(cd "$dir" 2>/dev/null && ls -ldn .)
+  case $listing in d????w* | d???????w*) add in_shared_folder=yes ;; esac
+  if loses_group $listing; then
+    add loses_group=yes
+    case $(ls -Lld "$p") in ??????????+*) add has_acl=yes ;; esac
+  elif [ ! -O "$p" ] && groups=$(id -G -- "$user" 2>/dev/null); then
+    case " $groups " in *" $gid "*) ;; *) add owner_outside_group=yes ;; esac
+  fi
+}
+"""
+
 # Reports the mode and owner if they are asked for, or if the file is to be written.
-_STAT = compact(f"""{STAT_AND_SIZE}
+_STAT = compact(f"""{STAT_AND_SIZE}{_FORESEE_ACCESS}
 if [ "$kind" != missing ] && {{ [ -n "$stat" ] || [ "$hash" != "$expected" ]; }}; then
   read_stat "$p"
   add "stat=$stat"
+  # The group of our own file matters only if it has other rights than everybody else.
+  at_risk= bits=0${{stat%%:*}}
+  if [ ! -O "$p" ]; then at_risk=yes
+  elif [ $kind = file ] && [ ! -G "$p" ] && [ $((((bits >> 3) ^ bits) & 7)) != 0 ]; then
+    [ -n "$expected" ] && [ "$hash" = "$expected" ] || at_risk=yes
+  fi
   # Owning / implies root, and testing that starts no process.
-  if ! {{ [ -O "$p" ] || [ -O / ] || [ "$(id -u)" = 0 ]; }}; then
-    add cannot_chmod=yes
-    path=$p; follow
-    case $(ls -ld "${{path%/*}}/") in d????w* | d???????w*) add in_shared_folder=yes ;; esac
+  if [ -n "$at_risk" ] && [ ! -O / ] && [ "$(id -u)" != 0 ]; then
+    [ -O "$p" ] || add cannot_chmod=yes
+    [ $kind != file ] || foresee_access
   fi
 fi
 """)

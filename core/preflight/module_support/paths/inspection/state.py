@@ -47,7 +47,12 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     rights: dict[str, tuple[int, int]] = {}  # on Windows: allowed and denied, by account
     private: bool = False  # ordinary users cannot read it
     in_private_folder: bool = False  # they cannot enter a folder above it; only if asked for
-    in_shared_folder: bool = False  # not only its folder's owner may write; only if ``is_foreign``
+
+    # Who could use it if this account replaced it. Only if its owner or group is at risk.
+    in_shared_folder: bool = False  # not only its folder's owner may write
+    loses_group: bool = False
+    has_acl: bool = False  # only if it ``loses_group``
+    owner_outside_group: bool = False
 
     # A file's content, and where it came from.
     sha256: str = ""  # empty if the target has no hashing tool
@@ -125,6 +130,9 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         private="stat" in values and is_private_mode(int(mode or "0", 8)),
         in_private_folder="in_private_folder" in values,
         in_shared_folder="in_shared_folder" in values,
+        loses_group="loses_group" in values,
+        has_acl="has_acl" in values,
+        owner_outside_group="owner_outside_group" in values,
         unreadable="unreadable" in values,
         sha256=values.get("sha256", ""),
         signature=values.get("signature", ""),
