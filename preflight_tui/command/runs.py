@@ -139,13 +139,20 @@ def _brief(run: PastRun) -> _Row:
     return _Row(run.run_id, started.ts, mode, started.playbook, commit, _user(started), result)
 
 
+def _mode(started: RunStarted) -> str:
+    """Return the mode for scripts, in which only a run that may change machines is an apply."""
+    if started.health_only:
+        return "health"
+    return "exec" if started.read_only else started.mode
+
+
 def _fields(run: PastRun) -> dict[str, object]:
     """Return a run's table row. Its record may be empty or truncated."""
     started, finished = run.started, run.finished
     return {
         "run": run.run_id,
         "started": started.ts if started else None,
-        "mode": started and ("health" if started.health_only else started.mode),
+        "mode": started and _mode(started),
         "playbook": started.playbook if started else None,
         "targets": len(started.targets) if started else None,
         "status": finished.status if finished else "unfinished",

@@ -9,6 +9,8 @@ import pytest
 from msgspec.structs import replace
 
 from preflight.errors import TargetError
+from preflight.events import TaskFinished
+from preflight.events.codec import encode
 from preflight.fetch.journal import JournalTail
 from preflight.fetch.log_text import LogUpdate
 from preflight.project.inventory.hosts import Host
@@ -128,6 +130,23 @@ async def test_a_service_is_restarted_only_where_the_playbook_runs_it(monkeypatc
     assert [argv for argv in commands if argv[0] == "exec"] == [
         ["exec", "--become", "--output=json", "-t", "a", *module]
     ]
+
+
+async def test_a_failed_restart_shows_the_journal_that_its_error_refers_to():
+    hosts = [{"name": "b", "address": "127.0.0.1"}]
+    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    error = "it did not stay running; its journal is in the task's output"
+    failed = TaskFinished(target="b", status="failed", error=error, output_tail=["no such font"])
+
+    async def run_command(argv, *_args, **_options):
+        return ChildExit(1, encode(failed).decode()) if argv[0] == "exec" else ChildExit(0, "")
+
+    async with open_app(app := ConsoleApp()) as ui:
+        app.jobs.run_command = run_command
+        await ui.press("m", "r")
+        await ui.sees("Restart it on b")
+        await ui.press("y")
+        await ui.sees("Could not restart", "| no such font")
 
 
 async def _crashing_journal(_name, service, on_update):

@@ -104,6 +104,7 @@ def _needs_check(status: TargetStatus) -> bool:
 # The first rule that holds gives the answer.
 _RULES: Sequence[tuple[Configuration, Callable[[TargetStatus], bool]]] = (
     (Configuration.PAUSED, lambda status: status.active_run_waits is not None),
+    (Configuration.BEHIND, lambda status: status.is_awaited_by_apply),
     (Configuration.RUNNING, lambda status: bool(status.active_run)),
     (Configuration.LEFT_OUT, lambda status: bool(status.host.out_of_service)),
     (Configuration.FAILED, has_failed),

@@ -68,6 +68,12 @@ class TargetStatus(msgspec.Struct, frozen=True):
     applied_to_groups: Sequence[str] = ()
     active_run_name: str = ""
     apps: AppList | None = None
+    active_run_applies: bool = False  # it applies a playbook
+
+    @property
+    def is_awaited_by_apply(self) -> bool:
+        """Whether an apply is in progress that cannot reach the target, and so only waits."""
+        return self.active_run_applies and self.contact == "down"
 
     @property
     def system(self) -> str:
@@ -262,12 +268,15 @@ def fleet_status(
     active_ids: dict[str, str] = {}  # by target
     active_names: dict[str, str] = {}  # by target
     waits: dict[str, RolloutChanged | None] = {}  # by run ID
+    applies: set[str] = set()  # run IDs
     for run in runs:
         if run.started is None or run.finished or run.started.health_only:
             continue
         if run.run_id not in live or is_pass(run.folder) or run.started.read_only:
             continue
         waits[run.run_id] = waiting_rollout(run)
+        if run.started.mode == "apply" and not run.is_script:
+            applies.add(run.run_id)
         for target in run.started.targets:
             if not _has_finished(histories.get(target), run.run_id):
                 active_ids[target] = run.run_id
@@ -288,6 +297,7 @@ def fleet_status(
             active_run=active_id,
             active_run_name=active_names.get(host.name, ""),
             active_run_waits=waits.get(active_id),
+            active_run_applies=active_id in applies,
             applied_to_groups=applied_to_groups,
         )
         statuses.append(status)

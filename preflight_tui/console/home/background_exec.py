@@ -36,7 +36,7 @@ def _errors_in(output: str) -> str:
     for line in output.split("\n"):
         event = decode(line.encode())
         if isinstance(event, TaskFinished) and event.error:
-            errors.setdefault(event.target, event.error)
+            errors.setdefault(event.target, _with_output(event))
         elif isinstance(event, TargetUnreachableEvent):
             errors.setdefault(event.target, event.reason)
         elif isinstance(event, TargetFinished) and event.status != "ok":
@@ -46,3 +46,9 @@ def _errors_in(output: str) -> str:
         elif event is None:
             others.append(line)
     return "\n".join([*(f"{name}: {error}" for name, error in errors.items()), *others])
+
+
+def _with_output(task: TaskFinished) -> str:
+    """Add the last output to an error, which may refer to it, since the menu shows no run."""
+    lines = (line for line in task.output_tail if line.strip() not in task.error)
+    return "\n  | ".join([task.error, *lines])

@@ -123,7 +123,9 @@ _FACTS: dict[str, Callable[[TargetStatus], object]] = {
     "drifted": lambda status: status.needs_apply,
     "unknown": lambda status: status.uncertainties or status.verdict == "unknown",
     "restart": lambda status: status.history.restart_cause,
-    "running": lambda status: status.active_run or state_of(status) is State.RUNNING,
+    "running": lambda status: (
+        (status.active_run and not status.is_awaited_by_apply) or state_of(status) is State.RUNNING
+    ),
     "failed": lambda status: _ended_as(status, "failed", "refused", "unfinished"),
     "changed": lambda status: status.last_result and status.last_result.changed,
     "unreachable": lambda status: status.reachable is False or _ended_as(status, "unreachable"),

@@ -86,6 +86,13 @@ def test_a_question_is_in_nobodys_way(project, flags):
     assert seen_by == dict.fromkeys(seen_by, not flags)
 
 
+def test_runs_does_not_call_a_question_an_apply(project):
+    assert preflight(project, "exec", "-t", "a", "--read-only", "--", "true").code == 0
+    [run] = json.loads(preflight(project, "runs", "--output", "json").out)
+    assert run["mode"] == "exec"
+    assert "apply" not in preflight(project, "runs").out
+
+
 def test_a_question_is_read_only_on_windows_too():
     tasks = yaml.safe_load(ad_hoc_playbook(["hostname"], {None}, read_only=True))["tasks"]
     assert [task["read_only"] for task in tasks] == [True, True]

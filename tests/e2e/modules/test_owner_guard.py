@@ -255,3 +255,18 @@ def test_download_gives_the_stated_group_the_rights_of_the_old_one(tmp_path, fil
     args = project(tmp_path, "download", file, params={"url": web.url, "group": NOBODY_ID})
     assert preflight(tmp_path, "apply", *args).code == 0
     assert (file.read_bytes() == FILM, access(file)) == (True, (NOBODY_ID, 0o640))
+
+
+@pytest.mark.parametrize("command", ["check", "apply"])
+def test_sync_names_the_subfolder_that_it_cannot_write_to(tmp_path, file, command):
+    args = project(tmp_path, "sync", file)
+    (tmp_path / "source/pages").mkdir()
+    (tmp_path / "source/settings").rename(tmp_path / "source/pages/new")
+    (pages := file.with_name("pages")).mkdir(mode=0o755)
+    done = preflight(tmp_path, command, *args)
+    assert done.code == 1, done
+    assert f"the folder {pages} is not writable" in " ".join((done.out + done.err).split()), done
+    assert sorted(os.listdir(file.parent)) == ["pages", "settings"]
+    give(pages, 0, NOBODY_ID, 0o775)
+    os.chown(file.parent, -1, 0)  # so that only the machine knows the account's group
+    assert preflight(tmp_path, command, *args).code == 0

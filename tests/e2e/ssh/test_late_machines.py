@@ -9,7 +9,11 @@ import signal
 import pytest
 
 from preflight.engine.concurrent_runs import find_active_runs, without_released
+from preflight.project.inventory.loader import find_project
 from preflight.records.last_seen import read_last_seen
+from preflight.records.run_folders import list_runs
+from preflight.status.answers import Configuration, configuration_of
+from preflight.status.targets import fleet_status
 from tests.support.command import RunningCommand
 from tests.support.team import QUICK_RETRIES, Team
 from tests.support.waiting import wait_until
@@ -408,3 +412,13 @@ def test_report_offers_no_repeat_of_the_withdrawn_notice(team):
         outcome = run.end()
     assert "out of date" in outcome.out
     assert "notice=fire" not in outcome.out
+
+
+def test_machine_that_an_apply_waits_for_is_not_running(team):
+    ana = team.clone("ana")
+    run = start_waiting(team, ana)
+    wait_until(lambda: "late" in read_last_seen(ana))
+    hosts = [host for host in find_project(ana).hosts if host.name == "late"]
+    [status] = fleet_status(ana, hosts, list_runs(ana))
+    assert (bool(status.active_run), configuration_of(status)) == (True, Configuration.BEHIND)
+    assert end_of_late(team, run)["status"] == "ok"

@@ -1,13 +1,15 @@
-"""Refuse a copy of a folder that would publish a private file, or lock an account out."""
+"""Refuse a copy of a folder that lacks access, publishes a private file or locks an account out."""
 
 from __future__ import annotations
 
 import stat
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from functools import partial
+from shlex import quote
 
 from preflight.advice import ParamAdvice
 from preflight.builtin_actions import folder_rules
+from preflight.errors import TargetError
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.paths.inspection import (
     PathState,
@@ -23,7 +25,7 @@ from preflight.system.threads import run_in_thread
 from preflight.transfers.goal import Goal, Item, Items
 from preflight.transfers.other_tasks import published_by_others
 from preflight.transfers.plan import SyncPlan
-from preflight.transfers.tree import Tree, folders_above, parent_of
+from preflight.transfers.tree import Entry, Tree, folders_above, parent_of
 from preflight.warnings import NamedWarning, Warn
 
 _PACKAGE_FOLDERS = frozenset({"node_modules", "site-packages"})
@@ -57,6 +59,40 @@ async def access_warnings(
         f"{cause}, but every account could read the copy in {goal.path}: {first_few(names)}; {fix}"
     )
     return warnings + unless_prepared(warning, goal.path, ctx)
+
+
+async def expect_writable_folders(dest: Tree, written: Iterable[str], ctx: TaskContext) -> None:
+    """Raise before the upload if a subfolder that is to receive a file is closed to this account.
+
+    The target is asked only about the folders for which the listing leaves a doubt.
+    """
+    if dest.naming in ("fat", "windows") or not dest.writable or _is_root(ctx):
+        return
+    own_uid = _own_uid(dest, ctx)
+
+    def is_in_doubt(folder: Entry) -> bool:
+        bits = stat.S_IWUSR if folder.uid == own_uid else stat.S_IWOTH
+        bits |= stat.S_IWGRP if folder.uid != own_uid and folder.gid == dest.own_gid else 0
+        return folder.kind == "directory" and not folder.mode & bits
+
+    folders = sorted({dest.nearest(parent_of(name)) for name in written} - {""})
+    paths = [dest.path_of(name) for name in folders if is_in_doubt(dest.entries[name])]
+    if not paths:
+        return
+    script = "".join(
+        f"[ -w {quote(path)} ] || {{ echo {index}; exit; }}\n" for index, path in enumerate(paths)
+    )
+    if (index := (await ctx.exec(script, short=True)).text.strip()).isdigit():
+        raise TargetError(f"the folder {paths[int(index)]} is not writable: Permission denied")
+
+
+def _is_root(ctx: TaskContext) -> bool:
+    return ctx.become.user == "root" if ctx.become else ctx.target.account.uid <= 0
+
+
+def _own_uid(dest: Tree, ctx: TaskContext) -> str:
+    """Return the ID of the task's account, or nothing if only a request could tell."""
+    return dest.own_uid if ctx.become else str(ctx.target.account.uid)
 
 
 async def _is_in_private_folder(path: str, ctx: TaskContext) -> bool:
@@ -130,10 +166,9 @@ async def _owner_warnings(
 
     The listing rules out most files. Of the rest, one is inspected for all that look alike.
     """
-    login = ctx.target.account.uid
-    if ctx.become.user == "root" if ctx.become else login <= 0:
+    if _is_root(ctx):
         return []
-    own_uid = dest.own_uid if ctx.become else str(login)
+    own_uid = _own_uid(dest, ctx)
     samples: dict[tuple[object, ...], str] = {}
     for name in written:
         if (old := dest.entries.get(name)) is None or old.kind != "file":

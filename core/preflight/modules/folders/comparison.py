@@ -238,8 +238,9 @@ async def inspect_folder(
     saved = await plan_saving(found, found.plan, ctx)
     _warn_of_steps(found, ctx)
     if found.plan.steps.moves:
-        from preflight.modules.folders.access_guards import access_warnings
+        from preflight.modules.folders.access_guards import access_warnings, expect_writable_folders
 
+        await expect_writable_folders(dest, found.plan.steps.moves, ctx)
         for warning in await access_warnings(goal, dest, found.plan, permissions, ctx):
             ctx.warn(warning)
     return found._replace(saved=saved)
