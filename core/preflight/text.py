@@ -25,3 +25,10 @@ def format_bytes(size: int) -> str:
         if size >= factor:
             return f"{size / factor:.1f} {unit}"
     return f"{size} B"
+
+
+def change_so_far(*, is_certain: bool, is_possible: bool) -> str:
+    """Say what a cancelled task has done to its machine, or nothing if it has left it as it was."""
+    if is_certain:
+        return "it had already changed the machine"
+    return "it may have changed the machine" if is_possible else ""

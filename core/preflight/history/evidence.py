@@ -44,8 +44,8 @@ _MAX_BASES = 4  # per task, so that checks with -e do not displace the plain one
 _DISABLED = (Reason.WHEN_FALSE, Reason.NOT_APPLICABLE)
 _NOT_NEEDED = (*_DISABLED, Reason.NOTHING_CHANGED)
 NOT_REACHED = ("unreachable", "not_started")
-WITHHELD = (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED, Reason.TARGET_BUSY)
-"""The reasons for which a reviewed apply leaves a change out."""
+WITHHELD = (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED, Reason.TARGET_BUSY, Reason.HALTED)
+"""The reasons for which an apply leaves a change out."""
 
 
 class Attempt(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -158,6 +158,11 @@ class NoteKeeper:
         return others[-1] if others else ""
 
     @property
+    def has_noted_change(self) -> bool:
+        """Whether a task that is not read-only has begun its apply, whatever came of it."""
+        return self._state.stage is _Stage.CHANGED
+
+    @property
     def may_write(self) -> bool:
         settings = self._settings
         return settings.may_write and bool(

@@ -159,24 +159,28 @@ def unfinished_tasks(
 def is_done(status: str, reason: str, *, has_refusal: bool = False) -> bool:
     """Return whether a retry leaves out a task that ended with this status and reason.
 
-    A skipped task is done unless a failure, a review or the machine's lock caused the skip. If a
-    review refused any change on the target, the retry enforces that review again, also for the
+    A skipped task is done unless a failure, a halt, a review or the machine's lock caused the skip.
+    If a review refused any change on the target, the retry enforces that review again, also for the
     deselected tasks.
     """
     if status != "skipped":
         return status in _DONE
     if reason == Reason.NOT_APPROVED:
         return not has_refusal
-    return reason not in (Reason.DEPENDENCY_FAILED, Reason.TARGET_BUSY)
+    return reason not in (Reason.DEPENDENCY_FAILED, Reason.TARGET_BUSY, Reason.HALTED)
 
 
 def done_tasks(events: Iterable[Event]) -> dict[str, list[str]]:
     """Return the keys of the completed tasks of each target."""
-    finished = [event for event in events if isinstance(event, TaskFinished)]
-    refused = {event.target for event in finished if event.reason == Reason.NOT_AS_REVIEWED}
+    finished = [event for event in events if isinstance(event, TaskFinished | TargetFinished)]
+    tasks = (event for event in finished if isinstance(event, TaskFinished))
+    refused = {event.target for event in tasks if event.reason == Reason.NOT_AS_REVIEWED}
     done: dict[str, list[str]] = {}
     for event in finished:
-        if event.reason == Reason.TARGET_BUSY:  # another apply has outdated the results so far
+        if isinstance(event, TargetFinished):
+            if event.status == "not_started":  # a halt came before its first change
+                done.pop(event.target, None)
+        elif event.reason == Reason.TARGET_BUSY:  # another apply has outdated the results so far
             done.pop(event.target, None)
         elif is_done(event.status, event.reason, has_refusal=event.target in refused):
             done.setdefault(event.target, []).append(event.task)

@@ -51,6 +51,10 @@ class StartAgain(Exception):
     """A task must not make the target's first change, because another apply has come first."""
 
 
+class LeftOut(Exception):
+    """A task must not make the target's first change, because the rollout has halted."""
+
+
 class TaskLock(Protocol):
     """A machine's lock, as its tasks see it. ``target/machine_lock.py`` describes the members."""
 

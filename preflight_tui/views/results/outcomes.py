@@ -137,6 +137,8 @@ class Outcomes:
         if self.statuses.get(machine) != "ok":
             if kinds.intersection(LEFTOVERS):
                 return UNKNOWN
+            if machine in self._waves.untouched:
+                return NOT_STARTED
             has_begun = machine in self._begun or self._is_health_only
             return CANCELLED if has_begun or machine in self._cancelled_paths else NOT_STARTED
         if self._is_health_only:

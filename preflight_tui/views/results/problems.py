@@ -39,6 +39,7 @@ from preflight.events import (
 from preflight.events.warning_gate import was_left_alone
 from preflight.events.whole_lines import LineTail
 from preflight.interfaces.target import UNCONFIRMED
+from preflight.text import change_so_far
 from preflight.warnings import Warn
 from preflight_tui.views.changes.differences import Differences
 from preflight_tui.views.changes.outlook import is_waiting
@@ -210,7 +211,7 @@ class Problems:
         self.halts(event)
         match event:
             case TaskStarted():
-                self._progress(event)
+                self._progress(event).is_applying = event.phase == "apply"
             case TaskOutput() if self._fail_lines is not None:
                 self._progress(event).output.extend(event.lines)
             case TaskOutput() if event.item:
@@ -321,7 +322,9 @@ class Problems:
             self._last_begun[event.target] = key
         elif event.status == "cancelled" and progress is not None:
             last_line = [line for line in event.output_tail if line.strip()][-1:]
-            self._add(Kind.CANCELLED, event, "", task, last_line)
+            is_possible = progress.is_applying and not event.changed_nothing
+            text = change_so_far(is_certain=event.partly_applied, is_possible=is_possible)
+            self._add(Kind.CANCELLED, event, text, task, last_line)
             self._last_begun[event.target] = key
         elif event.reason == Reason.NOT_APPROVED:
             self._add(Kind.NOT_APPROVED, event, "", task)
@@ -411,6 +414,7 @@ class _Progress(msgspec.Struct):
     """What a running task has reported so far."""
 
     output: LineTail
+    is_applying: bool = False
     errors: list[str] = []
     item_tails: dict[str, LineTail] = {}  # of the running items
     failed_tail: list[str] = []  # of the first item that failed

@@ -22,6 +22,7 @@ _SKIP_LABELS = {
     "cannot-tell": "cannot tell",
     "not-applicable": "not for it",
     "not-approved": "not approved",
+    "halted": "halted",
 }
 _NAME_WIDTH, _MODULE_WIDTH = 28, 14  # cells
 _FIXED_WIDTH = 33  # cells used by the marker, number, module and duration

@@ -59,6 +59,7 @@ class RolloutOutcome(msgspec.Struct):
     _in_waves: bool = False
     _has_soak: bool = False
     _spared: set[str] = set()  # they may need a change that they have not got
+    _changed_earlier: set[str] = set()  # by an earlier run
     _in_round: set[str] = set()  # changed since the last round began, without a failed task
     _before: dict[str, HealthChecked] = {}
     _latest: dict[str, HealthChecked] = {}
@@ -113,6 +114,7 @@ class RolloutOutcome(msgspec.Struct):
                     if wave.kind == "resumed":
                         self.unproven.update(set(wave.targets) - set(wave.passed))
                         self.changed.update(wave.targets)
+                self._changed_earlier.update(self.changed)
             case RolloutPlanned():
                 self.queued.update(name for wave in event.waves for name in wave.targets)
                 if event.waves and event.waves[0].kind == "resumed":  # perhaps by their notes
@@ -128,6 +130,12 @@ class RolloutOutcome(msgspec.Struct):
                     names.add(event.target)
                 if event.basis is not None:
                     self.applied.setdefault(event.target, {})[event.task] = event.basis
+            case TargetFinished(status="not_started", reason=Reason.HALTED):
+                # It may have begun its turn with commands that changed nothing.
+                self.applied.pop(event.target, None)
+                if event.target not in self._changed_earlier:
+                    for names in (self.changed, self.unproven):
+                        names.discard(event.target)
             case TaskFinished(status="failed") if event.reason in CONNECTION_LOST:
                 self._disconnected.add(event.target)
             case TargetJudged() if event.judgement != "proving" and event.target in self.changed:

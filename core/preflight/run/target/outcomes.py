@@ -34,6 +34,7 @@ class Outcomes:
         self.partly_applied: set[str] = set()  # changed the target, but have another status
         self.touched: dict[str, Literal["changed", "failed", "cancelled"]] = {}
         """How each task has ended that has changed the target, or began to."""
+        self.is_halted = False  # a halt has kept the target from making its first change
         self._not_as_reviewed: set[str] = set()
         self._blocking: dict[str, Reason] = {}  # tasks whose dependents must not run
         self._stopped_by: Skip | None = None  # says which task stopped the target
@@ -71,11 +72,12 @@ class Outcomes:
         is_partly_applied: bool = False,
         has_begun_change: bool = False,
     ) -> None:
-        """Record a task's outcome; ``refusal_reason`` is set if the review stopped it."""
+        """Record a task's outcome; ``refusal_reason`` is set if a review or a halt stopped it."""
         name = name or key  # a template may render as an empty name
         self.statuses[key] = status
         if refusal_reason == Reason.NOT_AS_REVIEWED:
             self._not_as_reviewed.add(key)
+        self.is_halted |= refusal_reason == Reason.HALTED
         if status != "skipped":
             self._begun.update(action.key for action in self._tasks[key].actions)
         if status == "changed":
@@ -113,6 +115,8 @@ class Outcomes:
         """Return the reason and message if an earlier outcome blocks the task."""
         if spec.always and (spec.action is None or spec.action.key in self._begun):
             return None
+        if self.is_halted:
+            return Skip(Reason.HALTED, "the rollout halted")
         reason = self._blocked(spec)
         if reason is not None:
             missing = [key for key in spec.depends_on if key in self._blocking]

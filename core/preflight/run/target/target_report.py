@@ -200,6 +200,12 @@ class TargetReport:
             return self.finished(status, reason=Reason.NOT_AS_REVIEWED)
         if status == "ok" and (error := self._context.run.warning_gate.remaining_error(self._name)):
             return self.failed(error)
+        if status == "ok" and self.outcomes.is_halted and not is_unhealthy_or_unknown:
+            if not self.outcomes.touched:
+                return self.not_started(None)
+            # A task with `always`, or one in the background, has made a change after all.
+            message = "the rollout halted, and this machine has got only some of its changes"
+            return self.finished("failed", message=message)
         if status != "ok" or not self._plan.checks:
             return self.finished(status)
         if health is None:

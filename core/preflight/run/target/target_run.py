@@ -101,6 +101,10 @@ class TargetRun:
     def is_overlapped(self) -> bool:
         return self.report.is_overlapped
 
+    @property
+    def _is_cut_short(self) -> bool:
+        return self.counts.failed > 0 or self.report.outcomes.is_halted
+
     async def run(self, slot: Slot, barriers: BarrierGroup, gate: Gate | None = None) -> str:
         """Run the plan and return ok, failed, unreachable, refused or cancelled.
 
@@ -363,6 +367,8 @@ class TargetRun:
             await self._unless_cancelled(self._lock.release)
             report.overlap = self._lock.overlap
 
+        if tasks.outcomes.is_halted and not self._note.has_noted_change:
+            return report.completed  # like every target that a halt leaves out, it is not judged
         is_bundle = context.verify_folder is not None
         if not (is_bundle and self.counts.failed):  # it may have stopped for a restart
             await self._evaluate_health(context, "after", has_new_facts=tasks.may_have_changed)
@@ -407,7 +413,7 @@ class TargetRun:
 
     async def _settle_notes(self, context: TargetContext) -> None:
         tracker = self.report.change_tracker
-        if tracker.overrules_note and not (context.dry_run or self.counts.failed):
+        if tracker.overrules_note and not (context.dry_run or self._is_cut_short):
             await self._unless_cancelled(partial(self._overrule_note, context))
         if self._context.state and self._note.may_write:
             left = await self._context.state.triggers(self.name)
@@ -554,7 +560,7 @@ class TargetRun:
             others = self.report.change_tracker.applies_since_login(context.target.account)
             if others:
                 health = replace(health, reason=f"{health.reason}; meanwhile there was {others}")
-        ends_soak |= self.counts.failed > 0  # a failed target gets no soak
+        ends_soak |= self._is_cut_short  # such a target gets no soak
         with suppress(Stopped):
             async with context.control.scope(self.name):
                 health = health and await self._note.note_health(

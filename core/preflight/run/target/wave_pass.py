@@ -6,11 +6,12 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from msgspec.structs import replace
 
+from preflight.errors import PreflightError, Reason
 from preflight.events import Status
 from preflight.interfaces.module import ItemResult
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
-from preflight.run.context import TargetContext
+from preflight.run.context import LeftOut, TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.target_review import TargetReview
 from preflight.run.rollout.first_answers import FirstAnswers, only_reads
@@ -37,7 +38,13 @@ class WavePass(ReportedPass):
     ) -> None:
         async def on_checked(inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
             answers.task_checked(inputs, results)
-            return await ask(inputs, results)
+            try:
+                return await ask(inputs, results)
+            except PreflightError as exc:
+                # A target that is left with only some of its changes has failed.
+                if exc.reason is Reason.HALTED and not self.outcomes.touched:
+                    raise LeftOut from exc
+                raise
 
         asking = replace(answers.replaying(context), on_checked=on_checked)
         super().__init__(plan, asking, rendered, review, slot, barriers)

@@ -5,10 +5,12 @@ from __future__ import annotations
 import time
 
 from preflight.control import Stopped
+from preflight.run.task.task_report import TaskReport
 
 
-def cancel_message(stop: Stopped, *, has_changed: bool) -> str:
-    return f"{_outcome(stop, has_changed=has_changed)} ({_cause(stop)}){stop.detail}"
+def cancel_message(stop: Stopped, report: TaskReport) -> str:
+    text = f"{_outcome(stop, has_changed=report.has_changed)} ({_cause(stop)}){stop.detail}"
+    return "; ".join(filter(None, [text, report.note_on_change]))
 
 
 def _outcome(stop: Stopped, *, has_changed: bool) -> str:

@@ -45,6 +45,7 @@ from preflight.run.task.results import TaskResults
 from preflight.run.task.waits import TaskWaits
 from preflight.templating.scope import template_error
 from preflight.templating.template import render
+from preflight.text import change_so_far
 
 _READ_ONLY_ADVICE = (
     "check ignores changed_when: if this only reads, write 'read_only: true' instead"
@@ -160,6 +161,12 @@ class TaskReport:
     def record_change(self) -> None:
         """Record that the target has changed, whatever the task's status will be."""
         self._made_change = True
+
+    @property
+    def note_on_change(self) -> str:
+        """What the operator must know if the task is cut short now."""
+        may_have_changed = self.has_changed and not self.changed_nothing
+        return change_so_far(is_certain=self._made_change, is_possible=may_have_changed)
 
     def record_still_pending(self) -> None:
         self._is_still_pending = True

@@ -35,7 +35,7 @@ from preflight.interfaces.shares import using_shares
 from preflight.plan.completed_tasks import item_identity
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
-from preflight.run.context import StartAgain, TargetContext
+from preflight.run.context import LeftOut, StartAgain, TargetContext
 from preflight.run.inputs.bundled_sources import unpack_for_plugin, verify_folders
 from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -136,6 +136,10 @@ class TaskRun:
         except StartAgain:
             self._skip_remaining_items(Reason.TARGET_BUSY)
             return self.skip(Reason.TARGET_BUSY)
+        except LeftOut:
+            self._skip_remaining_items(Reason.HALTED)
+            self.report.refusal_reason = Reason.HALTED
+            return self.skip(Reason.HALTED, "the rollout halted")
         except ReviewError as refusal:
             return self._refused(refusal)
         except PreflightError as error:
@@ -229,6 +233,8 @@ class TaskRun:
             came_in_time = self._pipeline.reporter.cancel_remaining()
             if not came_in_time:
                 return self._pipeline.reporter.finish()
+            if self._pipeline.changed:  # the cancel has only stopped the steps after the change
+                self.report.record_change()
         if isinstance(stop.result, ApplyResult):
             message = stop.result.message or "finished before the cancel"
             self.report.needs_restart = stop.result.needs_restart
@@ -244,7 +250,7 @@ class TaskRun:
         return self.report.finished(
             "cancelled",
             reason=Reason.TIMEOUT if by_timeout else Reason.CANCELLED,
-            message=cancel_message(stop, has_changed=self.report.has_changed),
+            message=cancel_message(stop, self.report),
         )
 
     def _timed_out(self, stop: Stopped) -> Status:
