@@ -113,6 +113,8 @@ class FileKeyParams(EditParams, frozen=True, kw_only=True):
 class FileKeyModule(FileEditor[FileKeyParams]):
     params_type = FileKeyParams
     max_bytes = 16 * 2**20
+    _last_edit: tuple[object, tuple[bytes, list[KeyChange]]] | None = None
+    """An apply usually finds the same content as its check, and need not parse that again."""
 
     def bind(self, args: Args) -> FileKeyParams:
         params = super().bind(args)
@@ -128,9 +130,14 @@ class FileKeyModule(FileEditor[FileKeyParams]):
         return params
 
     def edit(self, params: FileKeyParams, file: PathState, _ctx: TaskContext) -> Edited:
-        editor, remove = _FORMATS[params.file_format].edit, keys_in(params.remove)
-        content, changed_keys = edit_bytes(editor, file.content or b"", params.values, remove)
-        return Edited(content, changes=[_change(params.path, each) for each in changed_keys])
+        content, remove = file.content or b"", keys_in(params.remove)
+        request = (params.file_format, repr(params.values), remove, content)
+        last = self._last_edit
+        if last is None or last[0] != request:
+            editor = _FORMATS[params.file_format].edit
+            last = self._last_edit = request, edit_bytes(editor, content, params.values, remove)
+        edited, changed_keys = last[1]
+        return Edited(edited, changes=[_change(params.path, each) for each in changed_keys])
 
     def claims(self, args: Args) -> Iterator[Claim]:
         claimed: dict[tuple[str, ...], object] = dict.fromkeys(

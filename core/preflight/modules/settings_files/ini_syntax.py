@@ -66,7 +66,7 @@ def parse(text: str) -> list[Section]:
             continue
         elif last and _continues(text, last, start, indent, line):
             last.value_end, last.end = match.start(2) + len(line), end
-        elif heading := _HEADING.fullmatch(line):
+        elif line[0] == "[" and (heading := _HEADING.fullmatch(line)):
             sections.append(Section(heading[1].strip(), start, end))
             last = None
         elif line[0] in "[{<=":
@@ -74,7 +74,7 @@ def parse(text: str) -> list[Section]:
             raise ValueError(f"is not a valid INI file: {problem}: repair it, or use file_line")
         else:
             setting = _setting(text, match, line)
-            if last:
+            if last and indent:
                 _note_nesting(last, setting)
             sections[-1].settings.append(last := setting)
     return sections
@@ -98,7 +98,7 @@ def _setting(text: str, match: re.Match[str], line: str) -> Setting:
 
 def _continues(text: str, last: Setting, start: int, indent: str, line: str) -> bool:
     """Return whether a line belongs to the value of the setting above it."""
-    if not last.separator:
+    if not last.separator or not (indent or text[last.value_end - 1] == "\\"):
         return False
     ending = text[max(last.value_start, last.value_end - 2) : last.value_end]
     is_deeper = len(indent) > len(last.indent)
