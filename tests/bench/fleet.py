@@ -20,6 +20,7 @@ import argparse
 import json
 import os
 import platform
+import shutil
 import statistics
 import subprocess
 import sys
@@ -44,7 +45,7 @@ from tests.support.bench_peers import (  # noqa: E402  # after the path
     with_processes,
 )
 from tests.support.bench_run import LIMIT_S, Cost, DelayedLink, Usage, run  # noqa: E402
-from tests.support.sshd import Sshd, sshd, sshd_skip_reason  # noqa: E402
+from tests.support.sshd import ACCOUNTS, Sshd, sshd, sshd_skip_reason  # noqa: E402
 
 # The speed-up to reach over each peer on 50 targets, by workload, round trip in ms and apply.
 _GOALS = {
@@ -96,7 +97,11 @@ class Result(NamedTuple):
 
 @contextmanager
 def new_job(server: Sshd, port: int, count: int, workload: str) -> Generator[Job]:
-    """Yield a job whose targets have none of its files."""
+    """Yield a job whose targets have none of its files, and can store their tracking files."""
+    tracking_files = server.folder / "state"
+    shutil.rmtree(tracking_files, ignore_errors=True)
+    tracking_files.mkdir()
+    shutil.chown(tracking_files, ACCOUNTS[server.me] if server.isolated else os.getuid())
     with tempfile.TemporaryDirectory() as root, tempfile.TemporaryDirectory() as folder:
         os.chmod(root, 0o777)  # the server uses another account
         yield Job(server, port, count, workload, Path(root), Path(folder))
