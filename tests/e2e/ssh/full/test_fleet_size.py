@@ -13,7 +13,7 @@ from tests.support.ssh_fixtures import Servers
 def test_50_targets_behind_a_server_that_takes_two_at_a_time_all_succeed(
     servers: Servers, tmp_path: Path
 ) -> None:
-    server = servers.isolated("MaxStartups 2:100:2")
+    server = servers.isolated("MaxStartups 2:100:2", "SetEnv XDG_STATE_HOME=")
     args = write_project(tmp_path, inventory(server, names(50)), shell("Hello", "echo hello"))
     with RunningCommand(tmp_path, [*args, "--concurrency", "50"], events=True) as command:
         assert command.finish(within_s=90) == 0, command.stderr()
