@@ -393,7 +393,7 @@ def lost_group_warning(path: str, group: str) -> NamedWarning:
     return Warn.OWNER_NOT_KEPT.saying(
         f"{path} belongs to the group {group}, and only root or a member could keep that group "
         "when it is replaced, so other accounts would lose access: set become: true, or set the "
-        "group or mode that the new file should have"
+        "group that the new file should have"
     )
 
 

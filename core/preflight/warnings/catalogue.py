@@ -458,7 +458,7 @@ class Warn(WarningName):
     another account would lose access. preflight leaves the file as it is.
 
     **Fix:** To keep the owner and the group, set `become: true`. If the group's members no longer
-    need the file, set the `owner`, `group` or `mode` that the new file should have.
+    need the file, set the `group` that the new file should have.
 
     If nobody loses access, for example in a folder that a group shares, the file is replaced with a
     warning. See [the exact rule](limits.md#the-mode-group-and-acl-of-a-replaced-file).

@@ -205,17 +205,22 @@ def test_local_write_does_not_take_a_file_from_its_group(tmp_path, file):
 
 
 @pytest.mark.parametrize("writer", ["file", "sync"])
-def test_naming_the_group_that_cannot_be_kept_does_not_lose_it(tmp_path, file, writer):
+@pytest.mark.parametrize(
+    "params",
+    [{"group": OWNER_ID, "mode": "0640"}, {"mode": "0640"}, {"owner": "nobody"}],
+    ids=["group", "mode", "owner"],
+)
+def test_stating_the_present_permissions_does_not_lose_the_group(tmp_path, file, writer, params):
     give(file, NOBODY_ID, OWNER_ID, 0o640)
-    args = project(tmp_path, writer, file, params={"group": OWNER_ID, "mode": "0640"})
+    args = project(tmp_path, writer, file, params=params)
     expect_group_kept(preflight(tmp_path, "apply", *args), file)
 
 
 @pytest.mark.parametrize("writer", ["file", "sync"])
 @pytest.mark.parametrize(
     ("params", "mode"),
-    [({"mode": "0644"}, 0o644), ({"group": NOBODY_ID}, 0o640), ({"owner": "nobody"}, 0o600)],
-    ids=["mode", "group", "owner"],
+    [({"mode": "0644"}, 0o644), ({"group": NOBODY_ID}, 0o640), ({"mode": "0600"}, 0o600)],
+    ids=["public", "group", "private"],
 )
 def test_task_that_states_the_permissions_replaces_the_file(tmp_path, file, writer, params, mode):
     give(file, NOBODY_ID, OWNER_ID, 0o640)

@@ -292,16 +292,17 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         )
 
     def _locks_out_group(self, state: PathState) -> bool:
-        """A task that states an owner, a fixed mode or another group has decided who has access.
+        """A task that states another group has decided who has access.
 
         One that states the file's own group would replace the file, and only then fail to set it.
         """
         if not (state.loses_group and self._has_group(state)):
             return False
-        has_fixed_mode = self.mode is not None and self.relative_mode is None
-        if self.group is None and (has_fixed_mode or self.owner is not None):
-            return False
         mode, is_shared = self.mode_for(state.mode), state.in_shared_folder
+        if self.group is None and self.mode is not None and self.relative_mode is None:
+            # Only those rights are at risk that the group has, and that the mode leaves it.
+            rights_of_group = (mode & state.mode & 0o070) | (mode & 0o007) << 3
+            mode = (mode & ~0o070) | rights_of_group
         return locks_out_group(state.gid, mode, has_acl=state.has_acl, in_shared_folder=is_shared)
 
     def restoring_mode(self, state: PathState) -> Permissions:
@@ -330,7 +331,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         """Return the mode to write a file with, so that it is safe until :meth:`apply_script`."""
         await self.take_over(state, ctx)
         is_mode_kept = self.mode is None or (self.relative_mode and self.mode == state.mode)
-        if is_mode_kept and state.loses_group and (self.owner or not self._has_group(state)):
+        if is_mode_kept and state.loses_group and not self._has_group(state):
             return mode_for_other_group(state.mode)  # without a mode, the write would refuse
         if self.mode is None:
             return None
