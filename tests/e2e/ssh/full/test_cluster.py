@@ -44,7 +44,9 @@ def test_record_matches_a_single_process_run(
         shell("Fail", "exit 3", when="target.name == 'c'"),
         shell("Last", "true"),
     ]
-    args = write_project(tmp_path, inventory(servers.get(), NAMES), *tasks)
+    # A run that cannot store its tracking files says so once, for whichever target is first.
+    server = servers.isolated("SetEnv XDG_STATE_HOME=")
+    args = write_project(tmp_path, inventory(server, NAMES), *tasks)
     records = []
     for flags in ([], ["--cluster", dask.address]):
         with start(tmp_path, [*args, *flags]) as command:

@@ -52,6 +52,7 @@ async def test_reviewed_apply_costs_at_most_a_check_and_a_plain_apply(
     """That is, one in which each change waits for its own check, as a reviewed one must."""
     monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
     monkeypatch.setattr(prefetch, "request_of", mock.AsyncMock(return_value=None))
+    monkeypatch.setattr(prefetch.CheckPrefetcher, "_survives", lambda *_: False)
     scripts = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
     monkeypatch.setattr(RemoteShell, "run", scripts)
     site, host, root = ReviewedSite(tmp_path), host_of(servers.get()), folder / "new"

@@ -33,7 +33,8 @@ def disk(folder):
 def test_only_a_task_with_mode_fails(servers, folder, disk, transport):
     site, host = Site(folder), {"name": "pc", "transport": transport}
     if transport == "ssh":
-        server = servers.isolated("ClientAliveInterval 83")  # a new server, which sees the mount
+        # A new server, which sees the mount, and whose account can store the lock.
+        server = servers.isolated("ClientAliveInterval 83", "SetEnv XDG_STATE_HOME=")
         host |= {"address": "127.0.0.1", "port": server.port, "username": "free"}
         host |= {"private_key": str(server.key_file)}
     site.write("preflight.yml", json.dumps({"inventory": {"hosts": [host]}}))
