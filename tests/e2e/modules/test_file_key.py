@@ -94,3 +94,17 @@ def test_large_value_is_shown_as_a_digest(site):
     site.write("a.json", json.dumps({"a": "x" * 100_000}))
     site.playbook({"file_key": {"path": "a.json", "remove": ["a"]}})
     assert "100002 bytes" in site.run("check", "site.yml", "--output", "json")
+
+
+@pytest.mark.parametrize(("folder", "code"), [("www", 1), ("etc", 0)])
+def test_check_excuses_a_broken_file_only_if_an_earlier_task_replaces_it(site, folder, code):
+    for name in ("etc", "source"):
+        (site.folder / name).mkdir()
+    broken = site.write("etc/a.json", '{"a": 1,,}')
+    site.write("source/a.json", "{}")
+    site.playbook(
+        {"sync": {"src": "source", "dest": str(site.folder / folder)}},
+        {"file_key": {"path": str(broken), "values": {"a": 2}}},
+    )
+    site.run("check", "site.yml", code=code)
+    site.apply(code=code)

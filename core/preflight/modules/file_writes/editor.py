@@ -133,7 +133,10 @@ class EditedFile(Generic[P]):
         try:
             edited = self.editor.edit(self.params, file, self.ctx)
         except ValueError as exc:
-            raise (not_found if must_exist else ModuleError(f"{self.params.path} {exc}")) from exc
+            error = not_found if must_exist else ModuleError(f"{self.params.path} {exc}")
+            if file.kind == "file":  # in a dry run, no change of another path excuses the error
+                error.depends_on = (self.params.path, file.real_path or self.path)
+            raise error from exc
         if must_exist and edited.content:
             raise not_found
         if len(edited.content) > limit:
