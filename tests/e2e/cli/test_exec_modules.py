@@ -1,6 +1,7 @@
 """``exec --template`` and ``exec --module``."""
 
 import json
+from xml.etree.ElementTree import fromstring
 
 import pytest
 
@@ -8,7 +9,9 @@ from preflight.project.playbook.ad_hoc import ad_hoc_playbook, script_of, user_g
 from preflight.records.last_seen import read_last_seen
 from preflight.records.run_folders import commands_folder
 from tests.support.command import preflight
+from tests.support.fleet import inventory
 from tests.support.probe_plugin import events, write
+from tests.support.ssh_fixtures import servers as servers
 
 PIN = "Wren-4417-k"
 SCHEMA = 'params_schema = {"properties": {"pin": {"writeOnly": True}, "n": {"type": "integer"}}}'
@@ -297,3 +300,10 @@ def test_the_status_marks_a_reason_that_it_has_cut(project):
     write(project, {"assert": {"that": False, "fail_msg": "long " * 300}})
     assert preflight(project, "apply", "site.yml", "-t", "a").code == 1
     assert "…" in preflight(project, "status", "a", "--output", "csv").out
+
+
+def test_junit_has_one_case_for_a_command_on_a_machine_of_unknown_system(project, servers):
+    (project / "preflight.yml").write_text(json.dumps(inventory(servers.get(), ["a"])))
+    done = preflight(project, "exec", "-t", "a", "--output", "junit", "--", "true")
+    assert done.code == 0, done
+    assert [case.get("name") for case in fromstring(done.out).iter("testcase")] == ["true"]

@@ -94,8 +94,11 @@ class _Report:
         self._elements: dict[tuple[int, str], Element] = {}  # by a problem's identity, and target
 
     def __call__(self, event: Event) -> None:
-        self._findings.clear()
-        event = self._results.fold(event)
+        for shown in self._results.as_one_task(event):
+            self._findings.clear()
+            self._add(self._results.fold(shown))
+
+    def _add(self, event: Event) -> None:
         match event:
             case RunStarted():
                 self._root.set("name", _xml_text(event.playbook))
