@@ -135,7 +135,9 @@ def readable_secret_warning(path: str, *, windows: bool, takes_mode: bool = True
     problem = f"{path} is to hold a secret, but every account can read it"
     if windows:
         return Warn.READABLE_SECRET.saying(f"{problem}: set access and only_access on its folder")
-    fix = "set mode: '0600'" if takes_mode else "in the plugin, call put_file with mode='0600'"
+    fix = "set mode: '0600' and the owner that reads it"
+    if not takes_mode:
+        fix = "in the plugin, call put_file with mode='0600'"
     return Warn.READABLE_SECRET.saying(f"{problem}: {fix}, or another explicit mode")
 
 

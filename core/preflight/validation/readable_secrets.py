@@ -25,7 +25,7 @@ from preflight.warnings import NamedWarning, Warn
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:|.*\\")
 _WORLD_READABLE = (
     "the task writes a secret, and a new file's default mode lets every account read it: "
-    "set mode: '0600', or another explicit mode"
+    "set mode: '0600' and the owner that reads it, or another explicit mode"
 )
 _IN_ACTION = "the action writes a secret to a file that every account can read: leave it out"
 _WINDOWS_HINT = "; Windows rejects mode, so use a separate task with when: facts.os.family"

@@ -146,7 +146,7 @@ def test_secret_file_without_a_mode_draws_a_warning(
     actual = world_readable_warnings(ready.plans, ready.vault.names, ready.playbook)
     assert [str(problem).partition("site.yml:")[2] for problem in actual] == [
         "1: task 'keep': the task writes a secret, and a new file's default mode lets every "
-        "account read it: set mode: '0600', or another explicit mode"
+        "account read it: set mode: '0600' and the owner that reads it, or another explicit mode"
     ] * is_exposed
 
 
