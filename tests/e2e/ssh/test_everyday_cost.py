@@ -82,3 +82,12 @@ async def test_telling_the_launchers_of_a_change_takes_one_process():
             costs.append(Usage.of(server).since(before).processes)
         assert len(token.read_text().splitlines()) == 1
     assert costs[1] - costs[0] == 1
+
+
+async def test_a_long_batch_of_checks_needs_no_file_on_the_target(servers, scripts):
+    """Thirty checks of several kinds can be longer than an environment variable may be."""
+    script = ": a line of a check\n" * 10_000 + "echo done"
+    async with ssh_target(servers.get()) as target:
+        assert (await target.exec(script, short=True)).text == "done\n"
+        assert scripts.call_count == 1
+        assert (await target.exec(script)).text == "done\n"

@@ -23,6 +23,8 @@ MAX_INLINE_BYTES = 64 * 1024
 """The largest file that is sent with its script, in one round trip."""
 MAX_SCRIPT_BYTES = 96 * 1024
 """Longer scripts are sent as files: an environment string holds at most 128 KiB."""
+MAX_SHORT_SCRIPT_BYTES = 256 * 1024
+"""The same for a ``short`` script. It needs no such string, but a shell reads its input slowly."""
 
 _PARAGRAPH_BREAK = re.compile(rb"(\n\n+)")
 _STORED_BYTES = range(200, 4096)  # the lengths of the paragraphs that a work shell keeps

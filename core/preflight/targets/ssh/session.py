@@ -39,7 +39,7 @@ from preflight.targets.posix.archive import part_commands
 from preflight.targets.posix.facts import FACTS, Probe, parse_facts, parse_probe, probe_for
 from preflight.targets.posix.files import check_stream_exit
 from preflight.targets.posix.overlay import paths_on_overlay
-from preflight.targets.posix.shell import MAX_INLINE_BYTES, MAX_SCRIPT_BYTES
+from preflight.targets.posix.shell import MAX_INLINE_BYTES, MAX_SCRIPT_BYTES, MAX_SHORT_SCRIPT_BYTES
 from preflight.targets.posix.sudo import SudoAuthLock, SudoHandshake, effective_become, sudo_missing
 from preflight.targets.posix.work_shell import ShellPool, ignore
 from preflight.targets.ssh.connection import ConnectionPool, sudo_command
@@ -225,7 +225,8 @@ class PosixSession:
         script = exports + script
         async with AsyncExitStack() as stack:
             script_file = stdin_file = ""
-            if len(source := script.encode("utf-8", "surrogateescape")) > MAX_SCRIPT_BYTES:
+            source = script.encode("utf-8", "surrogateescape")
+            if len(source) > (MAX_SHORT_SCRIPT_BYTES if short else MAX_SCRIPT_BYTES):
                 script_file = await stack.enter_async_context(files.scratch_file(source))
             if len(stdin) > _MAX_STDIN_BYTES:
                 stdin_file = await stack.enter_async_context(files.scratch_file(stdin))
