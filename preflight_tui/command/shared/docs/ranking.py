@@ -136,7 +136,9 @@ def _factor(section: Section, query: str) -> float:
     location = f"{section.path} {section.title}".lower()
     if any(case in location and case not in query for case in _SPECIAL_CASES):
         return _SPECIAL_CASE_FACTOR
-    return _HOW_TO_FACTOR ** (section.starts_page + ("```" in section.text))
+    for_start = _HOW_TO_FACTOR if section.starts_page else 1.0
+    for_code = _HOW_TO_FACTOR if "```" in section.text else 1.0
+    return for_start * for_code
 
 
 def _query_words(query: str) -> dict[str, set[str]]:

@@ -240,7 +240,7 @@ def _totals(results: Results, end: RunFinished) -> str:
     if not results.run.health_only:
         totals.append(f"tasks {_task_totals(results, end.tasks)}")
     # These fail a run although no target or task has failed.
-    if errors := len(results.loose_errors.lines()) + bool(end.error):
+    if errors := len(results.loose_errors.lines()) + (1 if end.error else 0):
         totals.append(pluralize(errors, "error"))
     if results.warnings:
         totals.append(pluralize(len(results.warnings), "warning"))
