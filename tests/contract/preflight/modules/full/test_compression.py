@@ -30,7 +30,8 @@ async def test_only_what_gains_is_compressed(has_gzip, bench, tmp_path):
         result = await bench.apply("sync", src="src", dest=str(tmp_path / "dest"))
         assert read_tree(tmp_path / "dest") == read_tree(src)
         assert result.message.endswith(" sent") == ("tiny.js" not in files)
-    expected = {"alone.js", "a.js", "a.jpg", "empty.js", "beside.js", "tiny.js", "tiny.jpg"}
+    # The tiny files travel with a script, and not as parts.
+    expected = {"alone.js", "a.js", "a.jpg", "empty.js", "beside.js"}
     assert compressed == (expected if has_gzip else set())
 
 

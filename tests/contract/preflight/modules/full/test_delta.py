@@ -93,11 +93,12 @@ async def test_files_are_compressed_unless_the_line_is_fast_and_has_no_limit(dep
 async def test_small_and_unchanged_files_cost_no_further_script(deploy):
     await deploy({"a.pak": OLD}, "local", is_local=True)
     await deploy({"a.pak": OLD})
-    for files in ({"a.pak": OLD}, {"a.pak": OLD, "page": bytes(50_000)}):
+    # A small file even saves two scripts on a remote target, where it travels with its script.
+    for files, saved in (({"a.pak": OLD}, 0), ({"a.pak": OLD, "page": bytes(50_000)}, 2)):
         await deploy(files, "local", is_local=True)
         plain = deploy.scripts
         await deploy(files)
-        assert deploy.scripts == plain
+        assert deploy.scripts == plain - saved
 
 
 @pytest.mark.parametrize("module", ["sync", "archive", "file"])
