@@ -41,7 +41,7 @@ def test_damaged_film_changes_no_screen_and_the_mended_one_both(tmp_path):
         apply(tmp_path, **inputs, flags="--waves 1,rest --soak 0")
         for kiosk in machines:
             wait_for_colour(kiosk, "#00f")
-        first.run(f"test -f {COPIES}/media.saved/*Z/by-hand.mp4")
+        first.run(f"test -f {COPIES}/media.saved/001_*/by-hand.mp4")
 
         film.write_bytes(whole[:500])
         apply(tmp_path, **inputs, flags="--waves 1,rest --soak 0", code=1)
