@@ -21,7 +21,7 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the scripts nee
 def run(tmp_path):
     """Run a script without the installation, and with a pytest that only collects."""
     shutil.copytree(ROOT / ".ci", tmp_path / ".ci")
-    for name in ("install", "static", "latest", "oldest"):
+    for name in ("install-tools", "install-labs", "static", "latest", "oldest"):
         write_program(tmp_path / ".ci" / name, f"echo ran {name}")
     options = "-p tests.support.tiers --import-mode=importlib --assert=plain --collect-only -qq"
     write_program(tmp_path / "uv", f'shift; {shlex.quote(sys.executable)} -Pm "$@" {options}')
@@ -45,7 +45,8 @@ def test_parts_cover_each_test_file_once(run, tmp_path):
     done = run(".ci/full")
     assert done.returncode == 0, done.stdout + done.stderr
     assert sorted(re.findall(r"(?m)^(tests/\S+): 1$", done.stdout)) == sorted(in_tiers)
-    assert re.findall(r"(?m)^ran (\w+)", done.stdout) == ["install", "static", "latest", "oldest"]
+    scripts = ["install-tools", "install-labs", "static", "latest", "oldest"]
+    assert re.findall(r"(?m)^ran (\S+)", done.stdout) == scripts
 
 
 @pytest.mark.parametrize(
@@ -53,6 +54,7 @@ def test_parts_cover_each_test_file_once(run, tmp_path):
     [
         ("nothing", "The static checks passed."),
         ("static", "ran static"),
+        ("labs", "ran labs"),
         ("--strict-tiers", "ran run pytest -n 0 --collect-only"),
         ("--slice", "ran run pytest --tier ci --slice 1a2b3c4"),
     ],
@@ -60,6 +62,7 @@ def test_parts_cover_each_test_file_once(run, tmp_path):
 def test_run_fails_with_any_of_its_steps_and_shows_its_output(run, tmp_path, failing, output):
     step = f'echo "ran $1"; case "$1" in *{failing}*) exit 1 ;; esac'
     write_program(tmp_path / ".ci/static", f"set -- static; {step}")
+    write_program(tmp_path / ".ci/install-labs", f"set -- labs; {step}")
     write_program(tmp_path / "uv", f'set -- "$*"; {step}')
     write_program(tmp_path / "git", "echo 1a2b3c4")
     done = run(".ci/run")
