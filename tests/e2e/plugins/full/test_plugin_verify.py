@@ -55,8 +55,9 @@ def test_example_plugins_pass(plugin: str, tmp_path: Path) -> None:
     skipped.remove("V2-DV-01")  # none of them is for a device
     skipped.remove("V2-EX-01")  # or declares become
     skipped.remove("V2-EX-09")  # or has validate
-    # A probe always needs a change and leaves no state to compare.
-    assert skipped == ({"V2-IM-02", "V2-IM-03"} if plugin == "slow_probe" else set())
+    # A probe always needs a change, and leaves no state to compare with its reported outcomes.
+    need_state = {"V2-IM-02", "V2-IM-03", "V2-EX-08"}
+    assert skipped == (need_state if plugin == "slow_probe" else set())
 
 
 @pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
