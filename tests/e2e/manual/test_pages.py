@@ -75,7 +75,8 @@ SUBSTITUTIONS = {
     " | Out-String | Invoke-Expression": "",  # PowerShell syntax
     "--soak 2m": "--soak 1s",
     "site.yml --waves 1,rest": "site.yml --soak 0 --waves 1,rest",
-    " FILE": " dist/bundles/*.zip",
+    "--bundle FILE --signers": "--bundle dist/bundles/*.zip --signers",
+    "--bundle FILE": "--bundle /media/stick/*.zip",
     "/runs/ID": "/runs/*",
     "replay RUN": "replay last",
     "new NAME": "new mine",
@@ -95,6 +96,7 @@ INTERACTIVE = {
     "preflight-tui apply site.yml -t lobby": (0, "FINISHED", "q"),
     "preflight-tui apply --review site.yml": (0, "FINISHED", "q"),
     "preflight secret encrypt db": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
+    "preflight secret encrypt NAME": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt kiosk": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
     "preflight secret encrypt windows-login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
@@ -194,7 +196,7 @@ SETUP = {
         {ADD_FILM} && preflight apply players.yml && echo log >/srv/player.log""",
     "docs/guides/bundles.md": """
         mkdir -p ~/.ssh && ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519 &&
-        echo "me $(cat ~/.ssh/id_ed25519.pub)" >allowed_signers && preflight stage site.yml""",
+        echo "me $(cat ~/.ssh/id_ed25519.pub)" >allowed_signers""",
     "docs/plugins/cms-plugin.md": """
         mkdir plugins && mv preflight-plugin-* plugins &&
         preflight secret identity generate --out key.txt &&
