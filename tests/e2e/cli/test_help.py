@@ -219,7 +219,12 @@ def test_pipe_gets_each_hit_whole() -> None:
 
 @pytest.mark.parametrize(
     ("query", "is_cut_above", "is_cut_below"),
-    [("video player", False, True), ("run once", True, False), ("uninstall", False, False)],
+    [
+        ("video player", False, True),
+        ("ask become pass", True, False),
+        ("run once", True, True),
+        ("uninstall", False, False),
+    ],
 )
 def test_terminal_marks_each_cut(query: str, is_cut_above: bool, is_cut_below: bool) -> None:
     screen = on_a_terminal(query)
