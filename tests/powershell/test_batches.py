@@ -145,7 +145,7 @@ async def test_batching_changes_no_result(
         target, events = new_target(), []
         await run_tasks(target, tmp_path, *tasks, dry_run=dry_run, sink=events.append)
         results = [
-            structs.replace(event, seq=0, ts="", **dict.fromkeys(timed_fields(event)))
+            structs.replace(event, seq=0, ts="", **dict.fromkeys(varying_fields(event)))
             for event in events
             if isinstance(event, TaskFinished | ItemFinished)
         ]
@@ -167,9 +167,14 @@ def profiles(machine):
     return sorted(file.parent.name for file in machine.drive.glob("Users/*/NTUSER.DAT"))
 
 
-def timed_fields(event):
-    """A fingerprint binds the time of a file that an earlier task has written."""
-    return {"elapsed_ms", "fingerprint"} & set(event.__struct_fields__)
+def varying_fields(event):
+    """Return the fields in which two correct runs may differ.
+
+    A fingerprint binds the time of a file that an earlier task has written. After an outdated
+    check, a task sends its content before the target reports that the file is already correct.
+    """
+    needless_upload = ["sent_bytes"] if event.status == "ok" else []
+    return {"elapsed_ms", "fingerprint", *needless_upload} & set(event.__struct_fields__)
 
 
 def setting(number):
