@@ -6,7 +6,7 @@ import pytest
 
 from preflight.errors import TargetError, TargetUnreachable
 from tests.support.waiting import default_timeout, eventually
-from tests.support.windows.scripts import assert_responds
+from tests.support.windows.scripts import COUNT, assert_responds
 from tests.support.windows.targets import connect
 from tests.support.wsman.commands import Command
 from tests.support.wsman.server import wsman
@@ -16,6 +16,11 @@ from tests.support.wsman.server import wsman
 def short_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("preflight.targets.winrm.link.BACKOFF_S", (0.0, 0.01, 0.05))
     monkeypatch.setattr("preflight.targets.windows.receiver.RESEND_S", 0.1)
+
+
+def count_runs(server):
+    """Return how often ``COUNT`` has run."""
+    return len(server.machine.path("C:/count").read_text())
 
 
 async def test_output_consumed_by_an_abandoned_receive_is_requested_again(fake_server, monkeypatch):
@@ -104,3 +109,18 @@ async def test_command_line_contains_no_secret(server):
         assert shell.command is not None
         assert "s3cret" not in shell.command.line
         assert len(shell.command.line) < 8192
+
+
+async def test_twenty_tasks_use_one_shell_and_one_request_each(server):
+    async with connect(server) as target:
+        for _ in range(18):
+            await target.call(COUNT, {})
+        for _ in range(2):
+            assert (await target.exec("exit 1")).exit_code == 1
+        assert server.logins == 4  # disconnecting may use a new connection
+    assert count_runs(server) == 18
+    assert server.seen.count("Create") == server.seen.count("Command") == 1
+    assert server.seen.count("Send") <= 22
+    assert server.seen.count("Receive") <= 44
+    assert len(server.seen) - server.seen.count("Receive") <= 26
+    assert server.shells.open == {}

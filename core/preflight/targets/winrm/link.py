@@ -50,6 +50,8 @@ CLOSE_S = 2.0
 
 # Payload sizes that fit into envelopes of 500, 150 and 32 KiB.
 _CHUNK_SIZES = (330_000, 90_000, 20_000)
+# Even a slow connection sends this much faster than it makes another round trip.
+_SHORT_LINES_BYTES = 1024
 
 _log = logging.getLogger(__name__)
 
@@ -192,8 +194,10 @@ class WinrmLink:
                 self._has_room.set()
 
     def _next_batch(self) -> bytes:
+        """Take the lines that fit into the window. A longer line takes short ones with it."""
         batch = [self._queue.popleft()]
-        size, limit = len(batch[0]), min(self._chunk_sizes[0], self._pace.window_bytes)
+        size = len(batch[0])
+        limit = min(self._chunk_sizes[0], max(self._pace.window_bytes, size + _SHORT_LINES_BYTES))
         while self._queue and size + len(self._queue[0]) <= limit:
             batch.append(self._queue.popleft())
             size += len(batch[-1])

@@ -7,6 +7,7 @@ import time
 import pytest
 
 from preflight.errors import Reason, TargetError
+from tests.e2e.windows.test_link import count_runs
 from tests.e2e.windows.test_link import short_pauses as short_pauses
 from tests.support.processes import LineCollector
 from tests.support.waiting import eventually
@@ -17,11 +18,6 @@ from tests.support.wsman.server import wsman
 from tests.support.wsman.shells import Quotas
 
 HOUR_S = 3600
-
-
-def count_runs(server):
-    """Return how often ``COUNT`` has run."""
-    return len(server.machine.path("C:/count").read_text())
 
 
 async def test_an_hour_without_output_is_not_an_error(tmp_path, monkeypatch):
@@ -105,18 +101,3 @@ async def test_adapts_to_a_small_envelope_limit(tmp_path, kib):
             await target.put_file("C:/f.bin", data)
             assert await target.get_file("C:/f.bin") == data
             assert (await target.exec("#" * 300_000 + "\nexit 3")).exit_code == 3
-
-
-async def test_twenty_tasks_use_one_shell_and_one_request_each(server):
-    async with connect(server) as target:
-        for _ in range(18):
-            await target.call(COUNT, {})
-        for _ in range(2):
-            assert (await target.exec("exit 1")).exit_code == 1
-        assert server.logins == 4  # disconnecting may use a new connection
-    assert count_runs(server) == 18
-    assert server.seen.count("Create") == server.seen.count("Command") == 1
-    assert server.seen.count("Send") <= 22
-    assert server.seen.count("Receive") <= 44
-    assert len(server.seen) - server.seen.count("Receive") <= 26
-    assert server.shells.open == {}
