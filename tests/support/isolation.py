@@ -32,9 +32,10 @@ for home in /home/*/; do
     if [ -d "$home" ]; then mkdir "/run$home"; mount --rbind "$home" "/run$home" || true; fi
 done
 mount --rbind /run/home /home
-# A run as root keeps tracking files in /var/lib.
+# A run as root keeps tracking files in /var/lib. The overlay hides those of this computer.
 mkdir /run/var-lib /run/var-lib.work
 mount -t overlay -o lowerdir=/var/lib,upperdir=/run/var-lib,workdir=/run/var-lib.work none /var/lib
+rm -rf /var/lib/preflight-tui
 for folder in /var/log /var/mail /var/lib/systemd /var/lib/sudo; do
     if [ -d "$folder" ]; then mount -t tmpfs -o mode=755 tmpfs "$folder"; fi
 done

@@ -8,7 +8,7 @@ preflight apply site.yml
 
 rm notices/monday.txt
 commit 'Remove the notice'
-git clone --quiet . /tmp/ci
-cd /tmp/ci || exit
+git clone --quiet . ~/ci
+cd ~/ci || exit
 apply site.yml
 prints .gitkeep ls -A /srv/notices

@@ -2,13 +2,13 @@
 # Each CI job builds in a fresh clone. A withdrawn page goes, and other people's videos stay.
 printf '%s\n' dist/ videos/ >.gitignore
 commit 'Add the site'
-git clone --quiet . /tmp/ci
+git clone --quiet . ~/ci
 
 mkdir dist videos
 echo first | tee dist/{index.html,offer.html,offer.jpg,tour.mp4} videos/{a.mp4,poster.jpg}
 preflight apply site.yml
 
-cd /tmp/ci || exit
+cd ~/ci || exit
 mkdir dist videos
 echo second | tee dist/index.html videos/b.mp4
 apply site.yml
