@@ -8,7 +8,7 @@
 #
 # Each computer is an overlay on this computer's root file system, or on the Debian 13 lab, so a job
 # may change any path. For "debian13", the controller needs the lab's file tree in $JOB_LAB, and a
-# cgroup of its own in $JOB_CGROUP.
+# cgroup of its own in $JOB_CGROUP. With $JOB_PYTHON, the controller starts a fork server for the job.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
@@ -89,6 +89,10 @@ run_controller() {
         >/run/bin/preflight
     chmod +x /run/bin/preflight
     export PATH=/run/bin:$PATH
+    if [[ -v JOB_PYTHON ]]; then
+        : | PYTHONPYCACHEPREFIX=/run/bytecode env -C "$here/../.." \
+            "$JOB_PYTHON" -m tests.support.job_server /run/fork-server
+    fi
 
     cp -r "$job" "$HOME/project"
     cd "$HOME/project"

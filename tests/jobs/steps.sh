@@ -9,6 +9,16 @@ fail() {
     exit 1
 }
 
+# preflight ARGUMENT...: run the command through the job's fork server, because imports take most of
+# a short command's time. Write "command preflight" for a fresh interpreter, which a job needs in
+# order to send the command a signal, or to change its limits, its locale or Python's own settings.
+if [[ -v JOB_PYTHON ]]; then
+    preflight() {
+        PYTHONPYCACHEPREFIX=/run/bytecode "$JOB_PYTHON" -IS \
+            "${SANDBOX%/*}/../support/job_client.py" /run/fork-server "$@"
+    }
+fi
+
 # apply ARGUMENT...: run "preflight apply", and then a second apply, which must change nothing.
 apply() {
     local summary

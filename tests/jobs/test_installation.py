@@ -26,4 +26,4 @@ def test_installed_wheel_runs_the_demo_a_login_a_plugin_and_a_cancel(tmp_path_fa
     uv("pip", "install", "--python", "venv", "--upgrade", wheel)
 
     command = shlex.quote(str(folder / "venv/bin/preflight"))
-    run_job(JOBS / "installation", tmp_path, command, [folder])
+    run_job(JOBS / "installation", tmp_path, [folder], command)

@@ -5,12 +5,10 @@ applies the project and tests the effect. CONTRIBUTING.md explains how to add on
 """
 
 import os
-import shlex
 
 import pytest
 
 from tests.support.jobs import JOBS, needs_sandbox, run_job
-from tests.support.preloaded import HEADLESS
 from tests.support.releases import Release
 
 pytestmark = needs_sandbox
@@ -18,10 +16,10 @@ pytestmark = needs_sandbox
 
 @pytest.fixture(scope="session")
 def product(tmp_path_factory):
-    """Return the command under test, and the additional folders that it needs."""
+    """Return the command of an earlier release, if one is under test, and its folders."""
     version = os.environ.get("PREFLIGHT_JOBS_RELEASE")
     if not version:
-        return shlex.quote(str(HEADLESS)), []
+        return None, []
     root = tmp_path_factory.mktemp("release")
     return Release(version, root).shell_command, [root]
 
@@ -37,4 +35,4 @@ def product(tmp_path_factory):
 @pytest.mark.parametrize("name", sorted(job.name for job in (JOBS / "projects").iterdir()))
 def test_job(name, product, tmp_path):
     command, folders = product
-    run_job(JOBS / "projects" / name, tmp_path, command, folders)
+    run_job(JOBS / "projects" / name, tmp_path, folders, command)

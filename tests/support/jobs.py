@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -11,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.labs import require_lab
-from tests.support.preloaded import ROOT
+from tests.support.preloaded import HEADLESS, ROOT
 from tests.support.sshd import sudo_skip_reason
 from tests.support.waiting import TIMEOUT_S, wait_until
 
@@ -22,12 +23,14 @@ _UNSHARE = ["unshare", "--mount", "--net", "--uts", "--ipc", "--pid", "--fork", 
 needs_sandbox = pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason())
 
 
-def run_job(job, scratch, command, folders=()):
-    """Run a job in which ``preflight`` stands for ``command``, which needs ``folders``."""
+def run_job(job, scratch, folders=(), command=None):
+    """Run a job that needs ``folders``. Its ``preflight`` is this checkout's, or ``command``."""
     bytecode = ROOT / "build" / "jobs-bytecode"  # a job cannot write next to the source files
     bytecode.mkdir(parents=True, exist_ok=True)
     visible = [ROOT, Path(sys.prefix), Path(sys.base_prefix), *folders]
     environment = {"PATH": _PATH, "LANG": "C.UTF-8", "USER": "root", "PREFLIGHT_COMMAND": command}
+    if command is None:
+        environment |= {"PREFLIGHT_COMMAND": shlex.quote(HEADLESS), "JOB_PYTHON": sys.executable}
     with _lab_for(job) as lab_variables:
         done = subprocess.run(
             [

@@ -196,8 +196,6 @@ def _load() -> None:
                 import_module(module.name)
     _warm_up()
     _compile_kiosk_templates()
-    gc.collect()
-    gc.freeze()
 
 
 def _warm_up() -> None:
@@ -226,7 +224,7 @@ def _compile_kiosk_templates() -> None:
         all_warnings(prepared)
 
 
-def _skip_teardown() -> None:
+def skip_teardown() -> None:
     """Exit without freeing the preloaded modules, which is half of a short command's time.
 
     Threads and the other exit handlers have finished by now. After a crash, or if a stream cannot
@@ -247,10 +245,9 @@ def _reap(*_: object) -> None:
             pass
 
 
-def _serve(server: socket.socket) -> list[int]:
+def _fork_for_each_request(server: socket.socket) -> list[int]:
     """Fork for each request. Only the child returns, with its control socket and streams."""
     signal.signal(signal.SIGCHLD, _reap)
-    server.sendall(b".")  # ready
     while True:
         _, fds, _, _ = socket.recv_fds(server, 1, 4)
         if not fds:
@@ -287,15 +284,25 @@ def _start_command(control: socket.socket, streams: list[int]) -> None:
     exec(first, {})
 
 
-if __name__ == "__main__":
-    atexit.register(_skip_teardown)  # registered first, so it runs last
-    _load()
-    _control, *_streams = _serve(socket.socket(fileno=int(sys.argv[1])))
-    _start_command(socket.socket(fileno=_control), _streams)
+def serve(server: socket.socket) -> None:
+    """Run a command for each request that arrives on ``server``, with the modules loaded so far."""
+    global _exit_code
+    gc.collect()
+    gc.freeze()
+    control, *streams = _fork_for_each_request(server)
+    _start_command(socket.socket(fileno=control), streams)
     from preflight_tui.__main__ import main_headless
 
     try:
         main_headless()
-    except SystemExit as _exit:
-        _exit_code = _exit.code
+    except SystemExit as stop:
+        _exit_code = stop.code
         raise
+
+
+if __name__ == "__main__":
+    atexit.register(skip_teardown)  # registered first, so it runs last
+    _load()
+    _server = socket.socket(fileno=int(sys.argv[1]))
+    _server.sendall(b".")  # ready
+    serve(_server)

@@ -12,7 +12,6 @@ from pathlib import Path
 import pytest
 
 from tests.support.jobs import JOBS, needs_sandbox, run_job
-from tests.support.preloaded import HEADLESS
 from tests.support.releases import Release
 
 pytestmark = [
@@ -58,4 +57,4 @@ def test_accounts_share_their_tracking_files(name, release, tmp_path_factory):
         *((SCRIPTS / f"{script}.sh").read_text() for script in ("start", name.partition("-")[0])),
     ]
     (job / "job.sh").write_text("\n".join(lines))
-    run_job(job, tmp_path_factory.mktemp("scratch"), shlex.quote(str(HEADLESS)), [root, job])
+    run_job(job, tmp_path_factory.mktemp("scratch"), [root, job])

@@ -5,7 +5,6 @@ import shlex
 
 from tests.support.jobs import needs_sandbox, run_job
 from tests.support.pages import ROOT, files
-from tests.support.preloaded import HEADLESS
 
 pytestmark = needs_sandbox
 
@@ -54,7 +53,7 @@ def follow(tmp_path, steps, playbook):
         (job / name).parent.mkdir(parents=True, exist_ok=True)
         (job / name).write_text(text)
     scratch.mkdir()
-    run_job(job, scratch, shlex.quote(str(HEADLESS)), [job])
+    run_job(job, scratch, [job])
 
 
 def write_step(name, text):
