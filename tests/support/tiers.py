@@ -3,10 +3,14 @@
 A test's tier follows from its folder. The markers ``full_for`` and ``full_except`` move some
 variants of a function to the tier ``full``, but never a whole function or file.
 Each test also gets a marker named after its tier, so ``--tier ci -m ci`` leaves out the quick ones.
+
+A commit's slice is the tests of the tier ``full`` in the files that the commit's hash draws. The
+hash also shuffles them, and each worker runs them until it has used up the slice's time.
 """
 
 from __future__ import annotations
 
+import hashlib
 import os
 from functools import cache
 from pathlib import Path
@@ -16,7 +20,9 @@ import pytest
 
 TIERS = ("quick", "ci", "full")  # each includes those before it
 STATIC = "static"  # the linters, which are in no tier, and run only if the command line names them
-SLICES = 100  # the tier full is divided into this many slices, of about two minutes each
+FILES_PER_DRAW = 20  # a slice draws one file in so many, which is more than it has time for
+SLICE_SECONDS = 90  # for each worker, and so about a tenth of .ci/run
+_NOT_IN_SLICES = "tests/e2e/vm/"  # only .ci/full builds QEMU's image
 _VARIANT_MARKERS = {
     "full_for": "these variants are in the tier full",
     "full_except": "all other variants are in the tier full",
@@ -84,15 +90,22 @@ def _check_variant_markers(items: list[pytest.Item]) -> None:
         _refuse(items[0], "all variants are in the tier full: use a folder named full instead")
 
 
-def _slice_of(commit: str) -> int:
-    """Use only the start of the hash, so that Git's abbreviation chooses the same slice."""
-    return int(commit[:7], 16) % SLICES
+def _draw(commit: str, name: str) -> int:
+    """Return a random number that depends only on the commit and the name of a file or test."""
+    return int.from_bytes(hashlib.sha256(f"{commit} {name}".encode()).digest())
+
+
+def is_in_slice(commit: str, file: str) -> bool:
+    """Return whether the commit draws a file, whose path is relative to the checkout."""
+    return _draw(commit, file) % FILES_PER_DRAW == 0 and not file.startswith(_NOT_IN_SLICES)
 
 
 class _Selection:
     def __init__(self, config: pytest.Config) -> None:
         self._root = config.rootpath
         self._commit: str | None = config.getoption("slice")
+        self._slice: set[pytest.Item] = set()
+        self._slice_seconds_left = SLICE_SECONDS
         self._named: list[Path] = []  # every test in these files and folders runs
         highest = config.getoption("tier")
         if not highest and not self._commit:
@@ -110,7 +123,7 @@ class _Selection:
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         if self._commit:
             terminalreporter.line(
-                f"This run has slice {_slice_of(self._commit)} of the tier full. "
+                "This run has a slice of the tier full. "
                 f"To run only the slice: uv run pytest --slice {self._commit}"
             )
 
@@ -119,7 +132,7 @@ class _Selection:
         tier = _tier_of_path(collection_path, self._root)
         if tier == STATIC:
             return collection_path.is_dir() or None  # pytest does not ask about a named folder
-        if self._commit or not collection_path.match("test_*.py"):
+        if not collection_path.match("test_*.py") or self._is_drawn(collection_path):
             return None
         return not (tier in self._tiers or self._is_named(collection_path)) or None
 
@@ -136,32 +149,46 @@ class _Selection:
                 _check_variant_markers(items)
         return items
 
-    @pytest.hookimpl(tryfirst=True)  # so that -k and -m do not shift the slice
+    @pytest.hookimpl(tryfirst=True)
     def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]):
-        in_slice = self._slice(items)
         wanted, others = [], []
         for item in items:
-            in_tier = _tier_of(item) in (*self._tiers, STATIC)
-            is_wanted = in_tier or item in in_slice or self._is_named(item.path)
-            (wanted if is_wanted else others).append(item)
+            if _tier_of(item) in (*self._tiers, STATIC) or self._is_named(item.path):
+                wanted.append(item)
+            elif _tier_of(item) == "full" and self._is_drawn(item.path):
+                self._slice.add(item)
+            else:
+                others.append(item)
         config.hook.pytest_deselected(items=others)
-        items[:] = wanted
+        # The slice comes first, so that a long test in it cannot delay the end of the run.
+        items[:] = [*sorted(self._slice, key=self._place_in_slice), *wanted]
+
+    @pytest.hookimpl(tryfirst=True)  # before the test's fixtures
+    def pytest_runtest_setup(self, item: pytest.Item) -> None:
+        if item in self._slice and self._slice_seconds_left <= 0:
+            pytest.skip("the slice of the tier full has used up its time")
+
+    @pytest.hookimpl(tryfirst=True)  # pytest's own hook ends the chain
+    def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo) -> None:
+        if item in self._slice:
+            self._slice_seconds_left -= call.duration
 
     def _is_named(self, file: Path) -> bool:
         return any(path in (file, file.parent) for path in self._named)
 
-    def _slice(self, items: list[pytest.Item]) -> set[pytest.Item]:
-        """Take tests at even steps, so that each slice has its share of the slowest folders."""
-        if not self._commit:
-            return set()
-        in_full = [item for item in items if _tier_of(item) == "full"]
-        return set(in_full[_slice_of(self._commit) :: SLICES])
+    def _is_drawn(self, file: Path) -> bool:
+        name = Path(os.path.relpath(file, self._root)).as_posix()
+        return self._commit is not None and is_in_slice(self._commit, name)
+
+    def _place_in_slice(self, item: pytest.Item) -> tuple[int, int]:
+        """Shuffle the tests, but keep those of a file together, because they share fixtures."""
+        return _draw(self._commit, item.nodeid.partition("::")[0]), _draw(self._commit, item.nodeid)
 
 
 def commit_hash(text: str) -> str:
     """Check the value of ``--slice``. argparse reports a ValueError under this function's name."""
-    _slice_of(text)
-    return text
+    int(text, 16)
+    return text[:7]  # so that Git's abbreviation chooses the same slice
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.folders import write_tree
 from tests.support.preloaded import ROOT
-from tests.support.tiers import SLICES
+from tests.support.tiers import FILES_PER_DRAW, is_in_slice
 
 PLAIN = b"def test_a(): pass"
 SIZES = """
@@ -18,6 +18,15 @@ import pytest
 {}
 @pytest.mark.parametrize("size", [1, 2, 3])
 def test_size(size): pass
+"""
+EACH_TEST_TAKES_HALF_OF_THE_SLICE = """
+import pytest
+from tests.support.tiers import SLICE_SECONDS
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(call):
+    call.duration = SLICE_SECONDS / 2 if call.when == "call" else 0
+    return (yield)
 """
 FILES = {
     "pytest.ini": b"[pytest]\ntestpaths = tests",
@@ -31,6 +40,17 @@ FILES = {
 QUICK = {"unit a"}
 CI = {"unit/ci a", "new size[1]"}
 FULL = {"unit/full a", "new size[2]", "new size[3]", "new/full a"}
+COMMITS = [f"{number:07x}" for number in range(100 * FILES_PER_DRAW)]
+
+
+def commits_that_draw_only(folder):
+    def drawn(commit):
+        return [file for file in FILES if is_in_slice(commit, file)]
+
+    return [commit for commit in COMMITS if drawn(commit) == [f"tests/{folder}/test_x.py"]]
+
+
+COMMIT, *OTHER_COMMITS = commits_that_draw_only("new/full")
 
 
 @pytest.fixture
@@ -67,7 +87,9 @@ SELECTIONS = {
     "tests/unit/ci tests/new/full/test_x.py::test_a": {"unit/ci a", "new/full a"},
     "-k test_a": {"unit a", "unit/ci a", "unit/full a", "new/full a"},
     "tests/static": {"static a"},
-    "--tier ci --slice 0000000": QUICK | CI | {"new/full a"},
+    f"--tier ci --slice {COMMIT}": QUICK | CI | {"new/full a"},
+    f"--slice {COMMIT}{33 * 'f'}": {"new/full a"},
+    f"--slice {commits_that_draw_only('new')[0]}": {"new size[2]", "new size[3]"},
 }
 
 
@@ -87,18 +109,29 @@ def test_marker_keeps_only_the_variant_with_a_value_out_of_the_full_tier(run_sam
     assert passed(run_sample()) == {"unit size[2]"}
 
 
-def test_slices_take_turns_with_the_tests_of_the_full_tier(run_sample):
-    outputs = [run_sample("--slice", f"{number:07x}") for number in range(len(FULL))]
-    assert sorted(test for output in outputs for test in passed(output)) == sorted(FULL)
-    assert "uv run pytest --slice 0000001" in outputs[1]
+def test_slices_draw_files_about_equally_often_except_those_that_need_qemu():
+    def draws(file):
+        return sum(is_in_slice(commit, file) for commit in COMMITS)
+
+    assert all(70 < draws(file) < 130 for file in FILES)
+    assert draws("tests/e2e/vm/full/test_x.py") == 0
 
 
-def test_slice_has_tests_at_even_steps_and_follows_the_start_of_the_hash(run_sample, tmp_path):
-    many = SIZES.format("").replace("[1, 2, 3]", f"range({3 * SLICES})")
+def test_slice_imports_only_the_files_that_it_draws(run_sample, tmp_path):
+    (tmp_path / "tests/unit/full/test_x.py").write_text("raise SystemError")
+    output = run_sample("--tier", "ci", "--slice", COMMIT)
+    assert f"uv run pytest --slice {COMMIT}" in output
+
+
+def test_slice_ends_with_its_time_and_another_commit_runs_other_tests(run_sample, tmp_path):
+    many = SIZES.format("").replace("[1, 2, 3]", "range(50)")
     (tmp_path / "tests/new/full/test_x.py").write_text(many)
-    whole_hash = f"{SLICES + 7:07x}" + 33 * "f"
-    expected = {f"new/full size[{7 + step * SLICES}]" for step in range(3)}
-    assert passed(run_sample("--slice", whole_hash)) == expected
+    (tmp_path / "conftest.py").write_text(EACH_TEST_TAKES_HALF_OF_THE_SLICE)
+    first = run_sample("--tier", "ci", "--slice", COMMIT)
+    second = run_sample("--slice", OTHER_COMMITS[0])
+    assert "48 skipped" in first
+    assert passed(first) > QUICK | CI
+    assert len(passed(second) - passed(first)) == 2
 
 
 def test_slice_needs_a_hash(run_sample):
