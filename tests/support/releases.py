@@ -28,6 +28,7 @@ COMMITS = {
     "0.16.0": "90f352d",
     "0.17.0": "77cfaa9",
     "0.18.0": "36abdc6",
+    "0.19.0": "77fde20",
 }
 _ALL_COMMITS = {"0.4.0": "368f33d", **COMMITS}  # the first lacks what most tests need
 PREVIOUS = [*COMMITS][-1]
@@ -64,6 +65,7 @@ class Release:
             "archive", _ALL_COMMITS[version], "core", "plugins", "preflight_tui"
         )
         subprocess.run(["tar", "-x"], cwd=root, input=archive, check=True)
+        self.version = version
         self.path = os.pathsep.join(map(str, (root, root / "core", root / "plugins")))
         assert self.preflight(root, "--version").out.strip() == version
 

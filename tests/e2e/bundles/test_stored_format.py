@@ -32,6 +32,7 @@ WITH_ROLES = [
         "roles_90f352d/format-7.zip",
         "roles_77cfaa9/format-9.zip",
         "roles_36abdc6/format-10.zip",
+        "roles_77fde20/format-11.zip",
         "inventory_90f352d/format-8.zip",
         "exhibit_76811d0/format-7.zip",
     )

@@ -55,8 +55,8 @@ def test_a_history_without_records_is_taken_over(project, tmp_path_factory, vers
     assert verdict(project).verdict == "unhealthy"
 
 
-@pytest.mark.full_for("0.14.0", "0.15.0", "0.16.0")
-@pytest.mark.parametrize("version", ["0.14.0", "0.15.0", "0.16.0", "0.17.0", "0.18.0"])
+@pytest.mark.full_for("0.14.0", "0.15.0", "0.16.0", "0.17.0")
+@pytest.mark.parametrize("version", ["0.14.0", "0.15.0", "0.16.0", "0.17.0", "0.18.0", "0.19.0"])
 def test_confirmation_of_an_earlier_release_is_read(project, tmp_path_factory, version):
     old = Release(version, tmp_path_factory.mktemp("old"))
     for run_id in ("first", "second"):

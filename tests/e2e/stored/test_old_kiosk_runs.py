@@ -24,8 +24,10 @@ INPUTS = {
 }
 
 
-@pytest.mark.full_for("0.13.0", "0.14.0", "0.15.0", "0.16.0", "0.17.0")
-@pytest.mark.parametrize("version", ["0.13.0", "0.14.0", "0.15.0", "0.16.0", "0.17.0", "0.18.0"])
+@pytest.mark.full_for("0.13.0", "0.14.0", "0.15.0", "0.16.0", "0.17.0", "0.18.0")
+@pytest.mark.parametrize(
+    "version", ["0.13.0", "0.14.0", "0.15.0", "0.16.0", "0.17.0", "0.18.0", "0.19.0"]
+)
 def test_bundle_record_and_hold(tmp_path, tmp_path_factory, version):
     old = Release(version, tmp_path_factory.mktemp("release")).shell_command
     site = Site(tmp_path)

@@ -37,7 +37,7 @@ def example_with(commit, text):
     return next(block for block in examples(commit) if text in block)
 
 
-@pytest.mark.full_except("0.1.0", "0.7.0", "0.18.0")
+@pytest.mark.full_except("0.1.0", "0.7.0", "0.19.0")
 @pytest.mark.parametrize("commit", (EARLY | COMMITS).values(), ids=EARLY | COMMITS)
 def test_imports_work_and_the_first_plugin_converges(commit):
     pattern = r"^ *((?:from|import) preflight_sdk[^(\n]*(?:\([^)]*\))?)"

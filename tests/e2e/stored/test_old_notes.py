@@ -1,4 +1,4 @@
-"""The records and notes of two unfinished applies of 0.7.0 to 0.18.0 still guide the next one.
+"""The records and notes of two unfinished applies of 0.7.0 to 0.19.0 still guide the next one.
 
 Each commit wrote its ``records`` (its ``.preflight``) and ``notes`` in a copy of PROJECT. Only
 the paths and the name of the controller were replaced. Never regenerate them.
@@ -129,7 +129,7 @@ async def test_checks_that_0_12_asked_for_stay_asked_until_an_edit(site):
     assert not await is_asked()
 
 
-@pytest.mark.parametrize("version", ["0.14.0", "0.15.0", "0.16.0", "0.17.0", "0.18.0"])
+@pytest.mark.parametrize("version", ["0.14.0", "0.15.0", "0.16.0", "0.17.0", "0.18.0", "0.19.0"])
 def test_claim_stands_for_a_run_that_has_no_events_yet(site, monkeypatch, version):
     restore(site, Path(__file__).with_name(f"rollout_{COMMITS[version]}"), "records")
     monkeypatch.chdir(site.folder / ".preflight/runs/failed")  # a socket's path must be short

@@ -1,10 +1,10 @@
-"""What releases 0.7.0 to 0.18.0 stored for a playbook with two roles and a plugin still holds.
+"""What releases 0.7.0 to 0.19.0 stored for a playbook with two roles and a plugin still holds.
 
 Each commit wrote these files in a copy of PROJECT, as root and with KEY. Never regenerate
 them, and do not edit the project.
 
 - ``seen.json``, a review of version 7 to 11: ``check plays/site.yml --save seen.json``
-- ``format-6.zip`` to ``format-10.zip``: ``stage plays/site.yml``
+- ``format-6.zip`` to ``format-11.zip``: ``stage plays/site.yml``
 - ``state.json`` and ``targets/``: ``apply plays/site.yml --skip-tags late``
 
 The plugin opens its sources itself. They lie in a role's ``files/``, beside the playbook and in the

@@ -1,4 +1,4 @@
-"""What 0.7.0 to 0.18.0 noted of two checkouts still keeps one from undoing the other's work.
+"""What 0.7.0 to 0.19.0 noted of two checkouts still keeps one from undoing the other's work.
 
 Each commit wrote the targets' ``notes``, and anna's ``.preflight/synced``, in three applies from
 the second commit of PROJECT. Never regenerate them, and do not edit the project.

@@ -24,7 +24,17 @@ def write_playbook(folder, **inputs):
 
 
 @pytest.fixture(
-    params=["0.11.0", "0.12.0", "0.13.0", "0.14.0", "0.15.0", "0.16.0", "0.17.0", "0.18.0"]
+    params=[
+        "0.11.0",
+        "0.12.0",
+        "0.13.0",
+        "0.14.0",
+        "0.15.0",
+        "0.16.0",
+        "0.17.0",
+        "0.18.0",
+        "0.19.0",
+    ]
 )
 def old_kiosk(request, tmp_path, tmp_path_factory):
     with Debian13(tmp_path / "first") as machine, Site(machine, 8080) as site:
