@@ -1,7 +1,8 @@
-"""A review that the real 0.18.0 saves, with a pending change of each common kind, still applies.
+"""A review that 0.18.0 or 0.19.0 saves, with a pending change of each common kind, still applies.
 
-A review hashes the messages and diffs of checks, so rewording one would invalidate it. Both
-releases run in a sandbox that has its own host name, ``/etc``, crontabs and package database.
+A review hashes the messages and diffs of checks, so rewording one would invalidate it. The real
+release and today's code run in a sandbox that has its own host name, ``/etc``, crontabs and package
+database.
 """
 
 import hashlib
@@ -31,6 +32,7 @@ pytestmark = pytest.mark.skipif(
 SETTINGS = "# player\n[sound]\nvolume=40\nmute=no\n\n[screen]\npwd=hunter2\nwidth=1280\ndebug=yes\n"
 LARGE = "".join(f"192.0.2.1 host-{number}\n" for number in range(6000))  # too large to show whole
 EDITED_BY_LINE = ("added", "replaced", "removed", "regex", "block", "hidden", "loop", "twice")
+JSON_SETTINGS = '{\n  "volume": 40,\n  "pwd": "hunter2",\n  "screen": {"debug": true}\n}\n'
 
 SANDBOX = """\
 set -e
@@ -87,6 +89,19 @@ def line_tasks(out):
     }
 
 
+def key_tasks(out):
+    ini = {"values": {"sound": {"volume": 70, "loop": "yes"}}, "remove": [["screen", "debug"]]}
+    nested = {"values": {"volume": 70, "screen": {"width": 1920}}, "remove": [["screen", "debug"]]}
+    return {
+        "INI keys": {"path": f"{out}/keys.ini", **ini},
+        "JSON keys": {"path": f"{out}/keys.json", **nested},
+        "Password key": {"path": f"{out}/password.json", "values": {"pwd": "sesame"}},
+        "Created by a key": {"path": f"{out}/new.json", "values": {"a": [1, 2]}, "create": True},
+        "First key edit": {"path": f"{out}/twice.json", "values": {"one": 1}},
+        "Second key edit": {"path": f"{out}/twice.json", "values": {"two": 2}},
+    }
+
+
 def download_tasks(out, url):
     checksum = "sha256:" + hashlib.sha256(b"new\n").hexdigest()
     video = {"url": f"{url}/new.mp4"}
@@ -98,11 +113,12 @@ def download_tasks(out, url):
     }
 
 
-def playbook_tasks(folder, url):
+def playbook_tasks(folder, url, version):
     out, homes = folder / "out", folder / "homes"
     by_module = {
         "file": file_tasks(out),
         "file_line": line_tasks(out),
+        "file_key": {} if version == "0.18.0" else key_tasks(out),
         "download": download_tasks(out, url),
         "sync": {
             "New folder": {"src": "videos", "dest": f"{out}/new-videos"},
@@ -155,6 +171,9 @@ def write_files(site):
     """Write the project's sources, and the files in ``out`` that the tasks find on the machine."""
     for name in (*EDITED_BY_LINE, "edited", "copied", "private", "old", "unknown", "outdated"):
         site.write(f"out/{name}", SETTINGS)
+    site.write("out/keys.ini", SETTINGS)
+    for name in ("keys.json", "password.json", "twice.json"):
+        site.write(f"out/{name}", JSON_SETTINGS)
     for name in ("large", "large-loop", "large-copy"):
         site.write(f"out/{name}", LARGE)
     site.write("large", LARGE + "192.0.2.2 videos\n")
@@ -198,9 +217,9 @@ class Sandbox(Site):
         return self.shell(shlex.join([str(HEADLESS), *args]), code)
 
 
-@pytest.fixture(scope="module")
-def release(tmp_path_factory):
-    return Release("0.18.0", tmp_path_factory.mktemp("release"))
+@pytest.fixture(scope="module", params=["0.18.0", "0.19.0"])
+def release(request, tmp_path_factory):
+    return Release(request.param, tmp_path_factory.mktemp("release"))
 
 
 @pytest.fixture
@@ -221,11 +240,12 @@ def site(tmp_path, tmp_path_factory, monkeypatch, release):
     ):
         assert holder.stdout.readline() == b"ready\n"
         site.pid = holder.pid
-        site.playbook(*playbook_tasks(tmp_path, url))
+        site.playbook(*playbook_tasks(tmp_path, url, release.version))
         site.shell(f"{release.shell_command} check site.yml --save review.json")
         yield site
 
 
+@pytest.mark.full_for("0.18.0")
 def test_review_still_applies(site):
     output = site.run("apply", "--reviewed", "review.json", "--output", "json")
     events = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
