@@ -65,7 +65,7 @@ class Release:
             "archive", _ALL_COMMITS[version], "core", "plugins", "preflight_tui"
         )
         subprocess.run(["tar", "-x"], cwd=root, input=archive, check=True)
-        self.version = version
+        self.version, self.root = version, root
         self.path = os.pathsep.join(map(str, (root, root / "core", root / "plugins")))
         assert self.preflight(root, "--version").out.strip() == version
 

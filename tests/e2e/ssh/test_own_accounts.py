@@ -49,12 +49,20 @@ def release(tmp_path_factory):
 )
 def test_accounts_share_their_tracking_files(name, release, tmp_path_factory):
     old, root = release
+    run_script(name, old, root, tmp_path_factory, bytecode="/run/bytecode")
+
+
+def run_script(name, old, root, tmp_path_factory, bytecode=""):
+    """Run a script in which the command ``old`` is the release that is unpacked in ``root``.
+
+    Without a folder for ``bytecode``, the release uses what it has compiled outside the sandbox.
+    """
     job = tmp_path_factory.mktemp("job")
     shutil.copytree(JOBS / "projects" / "team-own-accounts", job, dirs_exist_ok=True)
     (job / "count.py").write_text(COUNT_ROUND_TRIPS)
     lines = [
         f"NAME={name} PYTHON={shlex.quote(sys.executable)} OLD_PATH={shlex.quote(old.path)}",
-        f'old() {{ PYTHONPYCACHEPREFIX=/run/bytecode {old.shell_command} "$@"; }}',
+        f'old() {{ PYTHONPYCACHEPREFIX={bytecode} {old.shell_command} "$@"; }}',
         *((SCRIPTS / f"{script}.sh").read_text() for script in ("start", name.partition("-")[0])),
     ]
     (job / "job.sh").write_text("\n".join(lines))

@@ -1,0 +1,3 @@
+targets: [b]
+tasks:
+  - {name: Player, service: {name: player, state: running}}

@@ -1,0 +1,7 @@
+name: '! echo answer'
+tasks:
+- name: echo answer
+  id: preflight-one-off-sh
+  shell:
+    script: set +e; echo answer
+  read_only: true
