@@ -1,3 +1,3 @@
 """The preflight engine. It has no user interface."""
 
-__version__ = "0.19.0"
+__version__ = "0.20.0"

@@ -344,7 +344,7 @@ def test_unknown_word_exits_1(tmp_path: Path) -> None:
     assert output.err.startswith(r"the manual has no entry for '\x1b[31mnothing'")
 
 
-@pytest.mark.parametrize("query", ["old records", "plugin password"])
+@pytest.mark.parametrize("query", ["old records", "saved review"])
 def test_upgrade_steps_and_then_internals_come_after_the_other_pages(query: str) -> None:
     places = [
         2 if section.path.startswith("internals/") else int(section.page == "upgrading")
@@ -355,7 +355,7 @@ def test_upgrade_steps_and_then_internals_come_after_the_other_pages(query: str)
 
 
 def test_number_of_a_release_opens_its_upgrade_steps() -> None:
-    assert headings(in_a_pipe("0.19"))[0].endswith("Upgrade to 0.19.0")
+    assert headings(in_a_pipe("0.20"))[0].endswith("Upgrade to 0.20.0")
 
 
 def test_number_of_an_earlier_release_points_to_the_changelog() -> None:
