@@ -17,26 +17,6 @@ each_module = pytest.mark.parametrize(
 )
 
 
-@pytest.mark.full_for(module="directory")
-@each_module
-async def test_grants_access_and_repairs_drift(bench, machine, module, args):
-    local = str(machine.path(PATH))
-    inheritance = 3 if module == "directory" else 0
-    changes = await bench.converge(module, **args, access={"kiosk": "modify"})
-    assert changes[1:] == [f"{PATH} (access of kiosk): None -> modify"]
-    assert machine["acl"][local] == [USERS, [KIOSK_SID, "Allow", 0x1301BF, inheritance]]
-    assert not (await bench.check(module, **args, access={"kiosk": "read"})).needs_change
-    machine["acl"] = {local: [USERS, [KIOSK_SID, "Allow", 0x1200A9, inheritance]]}
-    changes = await bench.converge(module, **args, access={"kiosk": "modify"})
-    assert changes == [f"{PATH} (access of kiosk): read -> modify"]
-
-
-async def test_grant_keeps_the_content(bench, machine):
-    machine.write(PATH, b"kept")
-    await bench.converge("file", dest=PATH, access={"Users": "full"})
-    assert machine.path(PATH).read_bytes() == b"kept"
-
-
 async def test_access_to_a_directory_must_reach_its_contents(bench, machine):
     machine.path(PATH).mkdir()
     assert (await bench.check("directory", path=PATH, access={"Users": "read"})).needs_change
@@ -54,36 +34,10 @@ async def test_denied_or_unreadable_acl_is_an_error(bench, machine, acl, message
 
 
 @each_module
-async def test_unknown_account_fails_only_on_apply(bench, module, args):
-    assert (await bench.check(module, **args, access={"later": "read"})).needs_change
-    with pytest.raises(PreflightError, match="later"):
-        await bench.apply(module, **args, access={"later": "read"})
-
-
-@each_module
 async def test_posix_rejects_access(module, args):
     args = {**dict.fromkeys(args, "/srv/a"), "access": {"kiosk": "read"}}
     with pytest.raises(ModuleError, match="only on Windows"):
         BUILTINS[module].module.validate(args, "posix-shell")
-
-
-@each_module
-async def test_only_access_ends_inheritance_and_removes_the_rest(bench, machine, module, args):
-    local, flags = str(machine.path(PATH)), 3 if module == "directory" else 0
-    task = {**args, "access": {"SYSTEM": "full", "kiosk": "read"}, "only_access": True}
-    exact = [["S-1-5-18", "Allow", 0x1F01FF, flags], [KIOSK_SID, "Allow", 0x1200A9, flags]]
-    await bench.converge(module, **task)
-    assert machine["acl"][local] == exact
-    machine["protected_acls"] = {}
-    machine["acl"] = {local: [*exact, USERS, [KIOSK_SID, "Allow", 0x1301BF, flags]]}
-    assert await bench.converge(module, **task) == [
-        f"{PATH} (access of kiosk): modify -> read",
-        f"{PATH} (inherits access): True -> False",
-        f"{PATH} (access of Users): read -> None",
-    ]
-    assert machine["acl"][local] == exact
-    with pytest.raises(ModuleError, match="no account with full access"):
-        await bench.check(module, **args, access={"kiosk": "read"}, only_access=True)
 
 
 async def test_warns_about_a_secret_that_every_account_can_read(bench, machine):

@@ -19,32 +19,6 @@ esac
 """
 
 
-@pytest.mark.full_for("2.4.1")
-@pytest.mark.parametrize("version", ["1.4.0", "2.4.1"])
-async def test_installs_downgrades_removes_and_repairs(bench, machine, version):
-    def program(_request):
-        machine.write("C:/installed", b"VLC|3.0.0\ngit|2.5.0\n")
-        return ExecResult()
-
-    machine.install("choco.exe", f"version={version}{CHOCO}")
-    machine.write("C:/installed", b"git|2.6.0\nold|1.0\n")
-    bench.target.program = program
-    packages = [
-        {"id": "vlc", "source": r"C:\My feed"},
-        {"id": "Git", "version": "2.5"},
-        {"id": "old", "ensure": "absent"},
-    ]
-    changes = await bench.converge("chocolatey_package", packages=packages)
-    assert changes == ["vlc: None -> installed", "Git: 2.6.0 -> 2.5", "old: 1.0 -> None"]
-    assert [request["line"] for request in bench.target.programs] == [
-        r'install vlc --yes --no-progress --source "C:\My feed"',
-        "upgrade Git --yes --no-progress --version 2.5 --allow-downgrade",
-        "uninstall old --yes --no-progress",
-    ]
-    machine.write("C:/installed")
-    assert len(await bench.converge("chocolatey_package", packages=packages)) == 2
-
-
 async def test_reports_a_failure_and_remembers_a_restart(bench, machine):
     machine.install("choco.exe", f"version=2.4.1{CHOCO}")
     results = iter(

@@ -1,16 +1,13 @@
 """``download``, ``archive``, ``symlink``, ``authorized_key`` and ``validate`` on Windows."""
 
 import asyncio
-import gzip
 import os
 
 import pytest
 
 from preflight.errors import ModuleError
 from preflight.interfaces.target import ExecResult
-from preflight.transfers.staging import staging_name
 from tests.support.content import CHECKSUM, FILM, public_key, web, write_archive
-from tests.support.http_proxy import site
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.targets import shares_powershell
 
@@ -88,34 +85,6 @@ async def test_authorized_key_chooses_and_protects_the_file(bench, machine, is_a
             await bench.check("authorized_key", **args, exclusive=True)
 
 
-async def test_file_copies_from_the_target(bench, machine):
-    args = {"remote_src": r"C:\Share [1]\film", "dest": r"C:\App\day"}
-    with pytest.raises(ModuleError, match="not found on the target"):
-        await bench.check("file", **args)
-    for content in (b"first", FILM):
-        machine.write(args["remote_src"], content)
-        assert (await bench.check("file", **args)).needs_change
-        await bench.apply("file", **args)
-        assert [file.read_bytes() for file in (machine.drive / "App").iterdir()] == [content]
-
-
-async def test_download_unpacks_only_complete_gzip_data(bench, machine, web):
-    with pytest.raises(ModuleError, match="gzip data is incomplete"):
-        await bench.apply("download", url=f"{web.url}/gzip-cut", dest=r"C:\Films\film")
-    assert not list(machine.path(r"C:\Films").glob("*"))
-    await bench.apply("download", url=f"{web.url}/gzip", dest=r"C:\Films\film")
-    assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
-
-
-async def test_download_waits_and_unpacks_several_layers(bench, machine):
-    body = gzip.compress(gzip.compress(gzip.compress(FILM)))
-    with site() as server:
-        server.answers.append(("429 Busy\r\nRetry-After: 1", b""))
-        server.answers += [("200 OK\r\nContent-Encoding: gzip, UTF-8, x-gzip, gzip", body)] * 2
-        await bench.apply("download", url=server.url, dest=r"C:\Films\film")
-    assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
-
-
 async def test_download_of_a_lost_run_gives_way(bench, machine, web):
     args = {"dest": r"C:\Films\film", "checksum": CHECKSUM}
     lost = asyncio.create_task(bench.apply("download", url=f"{web.url}/stall", **args))
@@ -126,10 +95,3 @@ async def test_download_of_a_lost_run_gives_way(bench, machine, web):
         await lost
     await bench.apply("download", url=web.url, **args)
     assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
-
-
-async def test_file_removes_an_abandoned_transfer(bench, machine):
-    machine.write(r"C:\App\film", b"old")
-    machine.write(rf"C:\App\{staging_name('film')}\part", b"new")
-    await bench.converge("file", dest=r"C:\App\film", content="old")
-    assert os.listdir(machine.drive / "App") == ["film"]

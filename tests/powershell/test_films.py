@@ -3,17 +3,11 @@
 import pytest
 
 from preflight.errors import SourceError
-from tests.support.backup_histories import check_history
 from tests.support.folders import read_tree, write_tree
 from tests.support.lfs import pointer_to
 from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
-
-
-async def test_no_version_of_the_last_30_days_is_lost(bench, machine, monkeypatch):
-    folder = write_tree(machine.path(r"C:\Show"), {"a.mp4": b"first"})
-    await check_history(bench, r"C:\Show", folder, monkeypatch, seed=0, steps=10)
 
 
 async def test_pointer_stands_for_its_film(bench, machine, tmp_path):

@@ -81,23 +81,6 @@ def analysed(tmp_path_factory):
     return json.loads(result.stdout)
 
 
-def compiler_errors(source, folder):
-    """Compile as Add-Type does in 5.1: with three assemblies, and with warnings as errors."""
-    lab = require_lab("mono")
-    (folder / "source.cs").write_text(source)
-    compiler = [lab / "usr/bin/mono-sgen", lab / "usr/lib/mono/4.5/mcs.exe"]
-    options = ["-langversion:5", "-warnaserror", "-target:library", "-noconfig", "-nostdlib"]
-    options += [f"-r:{lab}/reference/{name}.dll" for name in ("mscorlib", "System", "System.Core")]
-    result = subprocess.run(
-        [*compiler, *options, folder / "source.cs"],
-        env={"MONO_CFG_DIR": str(lab / "etc")},
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    return f"exit code {result.returncode}: {result.stderr}" if result.returncode else ""
-
-
 def test_scripts_use_only_members_of_net_framework(analysed):
     results = {name: analysed[name] for name in shipped_scripts()}
     problems = [f"{name} {text}" for name, result in results.items() for text in result["problems"]]
@@ -106,26 +89,3 @@ def test_scripts_use_only_members_of_net_framework(analysed):
     assert problems == fallbacks
     assert len(fallbacks) == 2
     assert sum(result["members"] for result in results.values()) > 500
-
-
-def test_embedded_csharp_compiles_as_version_5(analysed, tmp_path):
-    for name, script in shipped_scripts().items():
-        sources = analysed[name]["csharp"]
-        assert len(sources) == script.count("-TypeDefinition") + script.count("-MemberDefinition")
-        for source in sources:
-            assert compiler_errors(source, tmp_path) == "", name
-
-
-@pytest.mark.parametrize(("script", "problem"), MEMBER_FAULTS.items())
-def test_newer_member_is_found(analysed, script, problem):
-    assert analysed[script]["problems"] == [f"line 1: {problem}"]
-
-
-@pytest.mark.full_for(
-    "public static int F() { return Environment.ProcessId; }-CS0117",
-    "public static void F() { int unused; }-CS0168",
-)
-@pytest.mark.parametrize(("members", "code"), CSHARP_FAULTS.items())
-def test_newer_csharp_is_found(analysed, tmp_path, members, code):
-    (source,) = analysed[add_type(members)]["csharp"]
-    assert code in compiler_errors(source, tmp_path)

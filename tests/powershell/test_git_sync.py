@@ -29,27 +29,7 @@ def git(repository, *args):
     return subprocess.check_output(["git", *identity, *args], cwd=repository, text=True).strip()
 
 
-async def test_keeps_a_copy_of_the_local_edits_that_it_discards(bench, tmp_path):
-    source, dest = tmp_path / "source", tmp_path / "it's here"
-
-    def commit(name):
-        write_tree(source, {name: b"theirs"})
-        git(source, "add", ".")
-        git(source, "commit", "-qm", name)
-
-    git(tmp_path, "init", "-q", "-b", "main", source)
-    commit("page")
-    git(tmp_path, "clone", "-q", source, dest)
-    commit("é b")
-    edits = {"page": b"edited", "é b": b"untracked"}
-    write_tree(dest, edits)
-    inputs = {**DEFAULTS, "REPO": str(source), "DEST": str(dest)}
-    env = {f"SYNC_{name}": value for name, value in inputs.items()}
-    await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
-    assert [(dest / name).read_text() for name in edits] == ["theirs", "theirs"]
-    assert read_tree(dest / ".git/preflight-discarded/1") == edits
-
-
+@pytest.mark.full_except("local_changes_discarded")
 @pytest.mark.parametrize("guard", ["lfs_pointer", "local_changes_discarded"])
 async def test_refuses_before_it_switches(bench, tmp_path, guard):
     source, dest = tmp_path / "source", tmp_path / "show"

@@ -34,12 +34,6 @@ PLAYER_KEY = r"HKEY_LOCAL_MACHINE\SYSTEM\CurrentControlSet\Services\Player"
 RUNNING = {"status": "Running", "startup": "Manual"}
 
 
-async def test_shows_dependent_services_that_stop_too(bench, machine):
-    machine["services"] = {"Player": {**RUNNING, "dependents": ["Other"]}, "Other": RUNNING}
-    changes = await bench.converge("service", name="Player", state="stopped")
-    assert changes == ["Player (state): Running -> Stopped", "Other (state): Running -> Stopped"]
-
-
 async def test_service_that_is_held_open_needs_a_restart(bench, machine):
     machine["services"] = {"Player": {**RUNNING, "held_open": True}}
     assert "restart" in (await bench.apply("service", name="Player", ensure="absent")).message

@@ -23,11 +23,3 @@ async def test_cancelled_sync_keeps_the_old_files_and_the_next_one_resumes(team)
     await team.apply(anna)
     assert team.sent == len(shared_staging.FILM) - shared_staging.ARRIVED
     assert read_tree(team.dest) == read_tree(anna / "films")
-
-
-async def test_overtaken_upload_undoes_nothing(team):
-    await shared_staging.check_overtaken_upload_undoes_nothing(team)
-
-
-async def test_new_files_come_first(team):
-    await shared_staging.check_new_files_come_first(team)

@@ -2,29 +2,10 @@
 
 import pytest
 
-from preflight.errors import ModuleError
 from preflight.interfaces.target import ExecResult
 from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
-
-
-@pytest.mark.full_for(args={"cmd": "no-such-program"})
-@pytest.mark.full_for(message="working_dir")
-@pytest.mark.parametrize(
-    ("args", "message"),
-    [
-        ({"cmd": "no-such-program"}, "executable 'no-such-program' not found"),
-        ({"cmd": "sh", "working_dir": "/no/such"}, "working_dir"),
-        (
-            {"cmd": "sh", "args": ["-c", "cat; echo too bad >&2; exit 3"]},
-            r"too bad \(sh ended with exit code 3\)",
-        ),
-    ],
-)
-async def test_reports_the_cause_of_a_failure(bench, args, message):
-    with pytest.raises(ModuleError, match=message):
-        await bench.apply("shell", **args)
 
 
 @pytest.mark.parametrize("module", ["shell", "powershell"])

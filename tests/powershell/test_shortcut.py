@@ -2,31 +2,9 @@
 
 import json
 
-import pytest
-
-from preflight.modules.windows.support import scripted
-from tests.support.windows.scripts import script
 from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
-
-
-async def test_creates_and_removes_a_shortcut(bench, machine):
-    args = {
-        "destination": "%PUBLIC%/Desktop/Exhibit [1].lnk",
-        "target": r"C:\Exhibit\app.exe",
-        "args": "--kiosk %PUBLIC%",
-        "icon": r"C:\Exhibit\app.ico",
-    }
-    path = machine.path(r"C:\Users\Public\Desktop\Exhibit [1].lnk")
-    assert await bench.converge("shortcut", **args) == [
-        rf"{path}: None -> leads to C:\Exhibit\app.exe"
-    ]
-    assert json.loads(path.read_text())["Arguments"] == "--kiosk %PUBLIC%"
-    other_case = {**args, "target": r"c:\exhibit\APP.exe"}
-    assert not (await bench.check("shortcut", **other_case)).needs_change
-    await bench.converge("shortcut", destination=args["destination"], ensure="absent")
-    assert not path.exists()
 
 
 async def test_non_ascii_target_and_icon_index(bench, machine):
@@ -36,34 +14,3 @@ async def test_non_ascii_target_and_icon_index(bench, machine):
     )
     link = json.loads(path.read_bytes())
     assert (link["TargetPath"], link["IconLocation"]) == (r"C:\展示.exe", r"C:\a.ico,-3")
-
-
-@pytest.mark.parametrize(
-    ("target", "differs"),
-    [("C:/Windows/app.exe", False), ("app.exe", False), (r"D:\app.exe", True)],
-)
-async def test_target_is_compared_as_windows_stores_it(bench, machine, target, differs):
-    machine.write("C:/a.lnk", json.dumps({"TargetPath": r"C:\Windows\app.exe"}).encode())
-    result = await bench.check("shortcut", destination=str(machine.path("C:/a.lnk")), target=target)
-    assert result.needs_change == differs
-
-
-async def test_characters_outside_the_code_page_use_the_shell_object(bench, machine):
-    """PowerShell 7's code page is UTF-8, so only a lone surrogate is outside it."""
-    link = {"target": "", "args": "-x", "icon": r"C:\a.ico,-3", "working_dir": r"C:\w"}
-    path = str(machine.path("C:/a.lnk"))
-    for phase in ("apply", "check"):
-        text = scripted.script(f"shortcut-{phase}").text
-        body = f"$Params.target = [string][char]0xD83D; & {{\n{text}}} $Params"
-        result = await bench.target.call(
-            script(phase, body), {**link, "path": path, "destination": path}
-        )
-    assert {**result["actual"], "target": ""} == link
-
-
-async def test_keeps_arguments_unless_specified(bench, machine):
-    path = machine.path("C:/a.lnk")
-    path.write_text(json.dumps({"TargetPath": "old.exe", "Arguments": "--kiosk"}))
-    args = {"destination": str(path), "target": "new.exe"}
-    assert await bench.converge("shortcut", **args) == [f"{path} (target): old.exe -> new.exe"]
-    assert await bench.converge("shortcut", **args, args="") == [f"{path} (args): --kiosk -> "]

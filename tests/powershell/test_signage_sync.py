@@ -9,7 +9,6 @@ import pytest
 
 from preflight_sdk import RunResult, TargetInfo
 from preflight_sdk.testing import FakeTarget, Harness, load
-from tests.support.powershell_rules import problems
 from tests.support.windows.machine import Machine
 
 pytestmark = pytest.mark.xdist_group("powershell-signage")
@@ -91,26 +90,6 @@ def sync(tmp_path, run_script):
     return SyncSetup(tmp_path, run_script)
 
 
-def test_synchronises_a_folder_once(sync):
-    outcome = sync.harness.check(sync.args)
-    assert outcome.needs_change
-    assert outcome.lines == [
-        *(f"send   {name}" for name in (SPECIAL_NAME, "large", "menu.txt")),
-        "remove gone/\u00e4.png",
-    ]
-    outcome = sync.harness.apply(sync.args)
-    assert outcome.error == ""
-    puts = [op.path.rpartition("/")[2] for op in outcome.ops if op.method == "put_file"]
-    assert puts == ["pack.0", "1", "plan"]
-    expected = contents(sync.source)
-    expected["keep"] = expected.pop("Keep")
-    assert contents(sync.dest) == expected
-    assert {path.name for path in sync.dest.iterdir() if path.is_dir()} == {"a b"}
-    again = sync.harness.check(sync.args)
-    assert again.error == ""
-    assert not again.needs_change
-
-
 def test_replaces_read_only_files_and_follows_no_link(sync):
     before = contents(sync.source)
     (sync.dest / "menu.txt").chmod(0o444)
@@ -119,20 +98,6 @@ def test_replaces_read_only_files_and_follows_no_link(sync):
     assert (sync.dest / "menu.txt").read_bytes() == b"new"
     assert not (sync.dest / "link").exists()
     assert contents(sync.source) == before
-
-
-@pytest.mark.parametrize("interruption", ["cancel_after", "kill_at"])
-@pytest.mark.parametrize("number", [2, 3, 5, 6])
-def test_next_run_finishes_an_interrupted_one(sync, interruption, number):
-    before, expected = contents(sync.dest), contents(sync.source)
-    outcome = sync.harness.apply(sync.args, **{interruption: number})
-    assert outcome.killed if interruption == "kill_at" else outcome.cancelled
-    for name, data in contents(sync.dest).items():
-        if not name.startswith(PLUGIN.STAGING):
-            assert data in (before.get(name), expected.get(name)), name
-    assert sync.harness.apply(sync.args).error == ""
-    assert contents(sync.dest).get("menu.txt") == b"new"
-    assert not (sync.dest / PLUGIN.STAGING).exists()
 
 
 def test_cancelled_upload_leaves_the_folder_as_it_was(sync):
@@ -154,33 +119,12 @@ def test_failed_transfer_is_reported_and_cleaned_up(sync):
     assert contents(sync.dest) == before
 
 
-@pytest.mark.parametrize("name", ["a:b", "what?", "dot./a", "end ", "CON", "x/nul.txt", "a\\b"])
-def test_rejects_names_that_windows_forbids(sync, name):
-    write(sync.source, {name: b""})
-    outcome = sync.harness.apply(sync.args)
-    assert outcome.error == f"{name!r} in source: rename it, Windows allows no such name"
-    assert outcome.ops == []
-
-
 @pytest.mark.skipif(sys.platform == "darwin", reason="needs a case-sensitive file system")
 def test_rejects_names_that_differ_only_in_case(sync):
     write(sync.source, {"MENU.txt": b""})
     assert "rename one, Windows ignores case" in sync.harness.check(sync.args).error
 
 
-@pytest.mark.parametrize("dest", ["/srv/media", "media", "C:media", "C:\\", "C:\\x\\..", "C:\\a?b"])
-def test_rejects_a_dest_that_is_not_below_a_drive(sync, dest):
-    outcome = sync.harness.check({**sync.args, "dest": dest})
-    assert "dest must be below a drive, such as C:/media" in outcome.error
-    assert outcome.ops == []
-
-
 def test_rejects_a_dest_that_is_a_file(sync):
     outcome = sync.harness.check({**sync.args, "dest": f"/{sync.dest}/keep"})
     assert outcome.error.endswith("keep: this is not a folder")
-
-
-@pytest.mark.parametrize("name", ["INVENTORY", "PREPARE", "CLEAN_UP", "FINISH"])
-def test_script_is_compatible_with_powershell_5(name):
-    plan = PLUGIN.Plan(Path(), "C:/media", on_windows=True)
-    assert problems(PLUGIN.for_windows(plan, getattr(PLUGIN, f"WINDOWS_{name}"))) == []

@@ -29,15 +29,6 @@ async def test_creates_changes_and_removes_an_account(bench, machine):
     assert len(machine["removed_profiles"]) == 1
 
 
-@pytest.mark.parametrize("users", [{}, {"kiosk": {"password": "", "member": [], "expires": True}}])
-async def test_password_never_expires(bench, machine, users):
-    machine["users"] = users
-    await bench.converge("user", name="kiosk")
-    assert "expires" not in machine["users"]["kiosk"]
-    await bench.converge("user", name="kiosk", password_expires=True)
-    assert machine["users"]["kiosk"]["expires"]
-
-
 async def test_enables_and_unlocks_only_on_request(bench, machine):
     machine["users"] = {"kiosk": {"password": "a", "member": [], "disabled": True, "locked": True}}
     assert not (await bench.check("user", name="kiosk")).needs_change

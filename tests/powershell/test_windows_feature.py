@@ -8,17 +8,6 @@ from tests.support.windows.targets import shares_powershell
 pytestmark = shares_powershell("powershell-modules")
 
 
-async def test_enables_and_disables_a_feature(bench, machine):
-    machine["features"] = {"TelnetClient": "Disabled"}
-    assert await bench.converge("windows_feature", name="TelnetClient") == [
-        "TelnetClient: Disabled -> Enabled"
-    ]
-    await bench.converge("windows_feature", name="TelnetClient", ensure="absent")
-    result = await bench.apply("windows_feature", name="TelnetClient")
-    assert "a restart is required" in result.message
-    assert result.needs_restart
-
-
 async def test_retries_as_system(bench, machine):
     machine["features"] = {"TelnetClient": "Enabled"}
     machine["faults"] = {"dism_needs_system": True}

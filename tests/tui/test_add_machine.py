@@ -45,26 +45,6 @@ async def submitted(server, **fields):
         yield ui
 
 
-async def test_nothing_is_stored_if_the_key_is_not_trusted(servers, known_hosts):
-    async with submitted(servers.get()) as ui:
-        await ui.sees("New host key")
-        await ui.press("escape")
-        await ui.sees("Add machine", "lobby")
-        await ui.press("escape")
-        await ui.until(lambda: not ui.app.jobs.activities)
-    assert not known_hosts.exists()
-    assert Path("preflight.yml").read_text() == CONFIG
-
-
-async def test_a_key_that_was_meant_for_the_list_does_not_trust_a_host_key(servers, known_hosts):
-    async with submitted(servers.get()) as ui:
-        ui.app.monotonic = lambda: 0.0
-        await ui.until(lambda: "Trust this key" in ui.text)
-        await ui.press("y", "down", "enter")
-        assert "Trust this key" in ui.text
-    assert not known_hosts.exists()
-
-
 async def test_a_changed_key_is_not_offered_for_trust(servers, known_hosts, tmp_path):
     server = servers.get()
     other = new_key(tmp_path / "other").export_public_key().decode()
@@ -75,43 +55,6 @@ async def test_a_changed_key_is_not_offered_for_trust(servers, known_hosts, tmp_
         await ui.press("enter")
         await ui.sees("Add machine", f"127.0.0.1:{server.port}")
     assert known_hosts.read_text() == f"[127.0.0.1]:{server.port} {other}"
-
-
-@pytest.mark.parametrize(("key", "stored"), [("a", PASSWORD), ("w", "")])
-async def test_a_password_is_never_stored_as_plain_text(
-    servers, known_hosts, tmp_path, key, stored
-):
-    async with submitted(servers.isolated(), username="asks", password=PASSWORD) as ui:
-        await ui.sees("New host key")
-        await ui.press("y")
-        await ui.sees(
-            "lobby works, and root needs a password", "The console asks for it", "lobby-password"
-        )
-        await ui.press(key)
-        await ui.sees("Added lobby")
-        assert (await ui.app.jobs.run_command(["facts", "lobby"])).code == 0
-    assert resolve_hosts(find_project(Path.cwd()), ["lobby"])[0].password == stored
-    files = [path for path in tmp_path.rglob("*") if path.is_file()]
-    assert not [path for path in files if PASSWORD.encode() in path.read_bytes()]
-
-
-@pytest.mark.full_for(user="plain")
-@pytest.mark.parametrize(("user", "outcome"), [("asks", "kept for sudo"), ("plain", "not kept")])
-async def test_a_new_key_replaces_the_login_password(servers, known_hosts, user, outcome):
-    server = servers.isolated("AuthorizedKeysFile .ssh/authorized_keys")
-    async with submitted(server, username=user, password=PASSWORD) as ui:
-        await ui.sees("New host key")
-        await ui.press("y")
-        await ui.sees("You have no SSH key", "Create an SSH key")
-        assert not known_hosts.with_name("id_ed25519").exists()
-        await ui.press("i")
-        await ui.sees("Added lobby", outcome)
-        become = ["--become"] if user == "asks" else []
-        result = await ui.app.jobs.run_command(["exec", "-t", "lobby", *become, "--", "true"])
-        assert result.code == 0, result.output
-    project = find_project(Path.cwd())
-    assert project.hosts[1].password == ""
-    assert list(project.secrets.entries or ()) == (["lobby-password"] if become else [])
 
 
 async def test_the_password_stays_if_the_server_refuses_the_key(servers, known_hosts):

@@ -9,17 +9,6 @@ from tests.tui.test_home_actions import museum as museum
 from tests.tui.test_snapshots import pytestmark as snapshot_marks
 
 
-async def test_read_only_holds_for_one_script(museum):
-    async with open_app(museum, (80, 24)) as ui:
-        await ui.press("down", "!", "w", "enter", "o")
-        await ui.sees("Run a read-only script")
-        await ui.press("R", "!", "w", "enter", "y")
-    assert museum.started == [
-        ["exec", "--become", "--read-only", "-t", "lobby-02", "--", "w"],
-        ["exec", "-t", "lobby-02", "--", "w"],
-    ]
-
-
 async def test_many_warnings_leave_the_answers_on_the_screen(museum, monkeypatch):
     monkeypatch.setattr(launch, "cautions", lambda *_: [[("Careful.", "warning")]] * 20)
     async with open_app(museum, (80, 24)) as ui:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from preflight.records.run_folders import RECORD_NAME
-from preflight_tui.console.feed.bridge import FULL_BYTES, Bridge
+from preflight_tui.console.feed.bridge import Bridge
 from preflight_tui.console.feed.feeds import (
     FileFeed,
     FileRecord,
@@ -20,7 +20,7 @@ from preflight_tui.console.feed.feeds import (
 )
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
-from tests.support.waiting import default_timeout, eventually, yield_to_loop
+from tests.support.waiting import default_timeout
 from tests.tui.harness import scene_lines
 
 
@@ -71,24 +71,6 @@ async def test_a_paced_replay_takes_the_time_of_the_run_divided_by_its_speed(
     start = time.monotonic()
     assert await read_all(PacedFeed(path, 50)) == lines
     assert time.monotonic() - start >= 9.0 / 50
-
-
-async def test_bridge_applies_backpressure() -> None:
-    feed = MemoryFeed([], live=True)
-    bridge = Bridge(Store(EngineClock()), feed, feed.record)
-    batch = [b"x" * 1000] * 100
-    for _ in range(200):
-        feed.push(batch)
-    feed.end()
-    task = asyncio.ensure_future(bridge.pump())
-    async with default_timeout():
-        await eventually(lambda: bridge.behind_bytes > FULL_BYTES)
-        assert bridge.behind_bytes <= FULL_BYTES + 100_000
-        while not bridge.ended:
-            bridge.drain(1.0)
-            await yield_to_loop()
-        await task
-    assert bridge.store.unknown == 20_000
 
 
 async def test_bridge_ends_only_after_draining() -> None:

@@ -1,7 +1,6 @@
 from msgspec.structs import replace
 
 from preflight.events import (
-    CheckOutcome,
     Counts,
     HealthChecked,
     HealthStarted,
@@ -12,7 +11,6 @@ from preflight.events import (
     TargetReady,
     TargetStarted,
     TaskFinished,
-    encode,
 )
 from preflight_tui.views.run_screens.summary import find_problems
 from preflight_tui.views.run_screens.target_filter import matching_rows
@@ -40,13 +38,6 @@ EVENTS = [
 ]
 
 
-async def test_the_console_shows_the_evaluation_and_its_verdict(console):
-    async with console([*map(encode, EVENTS[:5])]) as ui:
-        await ui.sees("checking health")
-        await ui.push([*map(encode, EVENTS[5:])])
-        await ui.sees("unhealthy: Screen: blank")
-
-
 def test_an_unhealthy_target_is_a_problem_that_can_be_retried():
     store = Store(EngineClock())
     for event in EVENTS:
@@ -54,12 +45,3 @@ def test_an_unhealthy_target_is_a_problem_that_can_be_retried():
     (problem,) = find_problems(store)
     assert text_of(problem.parts) == "✗ lobby  Unhealthy  Screen: blank"
     assert (matching_rows(store, "failed"), by_row(store)) == ([0], {0: []})
-
-
-async def test_a_machines_own_output_gives_the_cause_once(console):
-    check = CheckOutcome(key=CHECK.key, name="Screen", verdict="unhealthy", message="blank")
-    ending = replace(EVENTS[5], checks=[check]), replace(EVENTS[6], message="Screen: blank")
-    async with console([*map(encode, [*EVENTS[:5], *ending])], keys=("n",)) as ui:
-        await ui.sees("Screen: unhealthy: blank")
-        assert ui.app.screen.output.text.count("blank") == 1
-        assert ui.text.count("✗ unhealthy: Screen: blank") == 2, "in the row and in the details"

@@ -11,7 +11,6 @@ from preflight_tui.console.home.log_viewer import LogViewer
 from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.table import first_key
 from preflight_tui.console.panes.hints import toast_markup
-from preflight_tui.console.screens.dialogs import TextDialog
 from preflight_tui.console.screens.picker import Picker
 from preflight_tui.views.text.parts import clickable, text_of
 from screenshots.home_scenes import FixedHome
@@ -32,16 +31,6 @@ async def test_a_hint_follows_the_keys_of_the_user():
         assert ui.app.cursor != before
 
 
-async def test_a_short_error_gets_a_small_dialog_whose_text_is_no_hint():
-    async with open_app(FixedHome("fleet-3", Options())) as ui:
-        dialog = TextDialog("Failed", [[("esc close@dialog.close", "error")]] * 3)
-        await ui.app.push_screen(dialog)
-        await ui.sees("Failed")
-        await ui.click("esc close@")
-        assert ui.app.screen is dialog
-        assert dialog.query_one("#lines").outer_size.height == 5
-
-
 async def test_the_tour_follows_the_selection_and_its_keys_can_be_clicked():
     async with open_app(FixedHome("fleet-3", Options())) as ui:
         tour = Tour(ui.app.home)
@@ -52,16 +41,6 @@ async def test_the_tour_follows_the_selection_and_its_keys_can_be_clicked():
         await ui.sees("The tour needs all kiosks")
         await ui.click("esc clears")
         await ui.sees("The log of fossils-1 says why", "The up and down keys select it.")
-
-
-async def test_only_the_hint_in_a_notification_presses_a_key():
-    async with open_app(FixedHome("fleet-3", Options())) as ui:
-        for text, marks in [("forged", 1), ("press esc", 0)]:
-            ui.app.home.choices.marked = {ui.app.screen.selected}
-            ui.app.home.jobs.say_busy("[keys='nav.back']forged[/]")
-            await ui.sees("[keys='nav.back']forged[/] Wait")
-            await ui.click(text)
-            assert len(ui.app.home.choices.marked) == marks
 
 
 def test_any_text_beside_a_hint_stays_text():

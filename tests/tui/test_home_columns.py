@@ -9,16 +9,13 @@ import pytest
 from preflight.history.target_history import TargetHistory
 from preflight.project.inventory.hosts import Host
 from preflight.records.columns import Columns, columns_path, read_columns, save_columns
-from preflight.records.last_seen import Sighting, last_seen_path, read_last_seen
+from preflight.records.last_seen import Sighting
 from preflight.status.targets import TargetStatus
-from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.views.status import fleet
 from preflight_tui.views.status.fact_columns import known_values, sorted_by
 from preflight_tui.views.text.cells import cell_width
 from preflight_tui.views.text.parts import text_of
-from tests.tui.harness import open_app
-from tests.tui.test_home_live import an_hour_later
 
 
 @pytest.fixture(autouse=True)
@@ -98,67 +95,3 @@ def test_a_damaged_choice_counts_as_none(tmp_path, content):
     save_columns(tmp_path, Columns())
     columns_path(tmp_path).write_bytes(content)
     assert read_columns(tmp_path) == Columns()
-
-
-async def test_the_fullest_disk_is_found_and_the_choice_is_remembered(tmp_path):
-    last_seen_path(tmp_path).parent.mkdir(parents=True)
-    disks = {"alpha": disk("/", 9, 91), "beta": disk("/srv", 80, 20)}
-    sightings = {name: {"facts": {"disks": [each], "cpus": 4}} for name, each in disks.items()}
-    last_seen_path(tmp_path).write_text(json.dumps(sightings))
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await ui.sees("s sort", "C columns")
-        await ui.press("s", *"disk", "enter")
-        await ui.sees("↓fullest_disk", "80.0% /srv", "last known values")
-        assert ui.app.screen.selected == "beta"
-        await ui.press("C", *"cpus", "enter", "C", *"nonsense", "enter")
-        await ui.sees("No machine has reported")
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await ui.sees("↓fullest_disk  cpus")
-        await ui.press("s", *"disk", "enter")
-        assert ui.app.screen.selected == "alpha"
-        await ui.press("F", *"fullest_disk>50", "enter")
-        assert ui.app.home.chosen_names() == ["beta"]
-        await ui.press("C", "space", "enter")
-    assert read_columns(tmp_path) == Columns(facts=("cpus",))
-
-
-async def test_refreshes_read_the_shown_facts_but_run_no_edited_command(tmp_path):
-    define_facts(level="cat level", hidden="touch hidden")
-    Path("level").write_text("first")
-    save_columns(tmp_path, Columns(facts=("own.level", "cpus")))
-    async with open_app(ConsoleApp(), (120, 35)) as ui:
-        live = ui.app.home.live
-        await ui.press("r")
-        await ui.sees("first", "LIVE")
-        await ui.until(lambda: not live.is_busy)
-        facts_at = read_last_seen(tmp_path)["alpha"].facts_at
-        Path("level").write_text("second")
-        an_hour_later(live)
-        await ui.sees("second")
-        await ui.until(lambda: not live.is_busy)
-        assert read_last_seen(tmp_path)["alpha"].facts_at > facts_at
-
-        define_facts(level="touch edited; echo third")
-        an_hour_later(live)
-        await ui.sees("edited: r runs them", "second")
-        await ui.until(lambda: not live.is_busy)
-        assert not Path("edited").exists()
-        await ui.press("r")
-        await ui.sees("third")
-    assert not Path("hidden").exists()
-
-
-async def test_sorting_reads_unknown_values_and_the_cursor_stays_on_top():
-    hosts = [{"name": name, "transport": "local"} for name in ("alpha", "beta", "gamma")]
-    last_seen_path(Path.cwd()).parent.mkdir(parents=True)
-    known = {"alpha": {"facts": {"disks": [disk("/", 0, 91)]}}}
-    last_seen_path(Path.cwd()).write_text(json.dumps(known))
-    hosts.append({"name": "away", "transport": "local", "out_of_service": "repair"})
-    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        home = ui.app.home
-        await ui.press("down", "down", "s", *"disk", "enter")
-        assert (ui.app.screen.selected, home.live.names) == ("alpha", {"beta", "gamma"})
-        await ui.press("enter", "escape")
-        await ui.until(lambda: home.listed_targets()[2].host.name == "alpha")
-        assert ui.app.screen.selected == home.listed_targets()[0].host.name

@@ -1,10 +1,8 @@
 """What the home screen shows of a real Git checkout, which it must not change."""
 
 import json
-import os
 import threading
 from datetime import UTC
-from pathlib import Path
 
 import pytest
 
@@ -17,7 +15,6 @@ from preflight_tui.console.home import commits, git_status
 from preflight_tui.views.changes.commit_text import commit_lines
 from preflight_tui.views.text.parts import text_of
 from tests.support.git_server import git
-from tests.support.secret_project import encrypt, ssh_key
 from tests.tui.harness import open_app
 
 CONFIG = {"inventory": {"hosts": [{"name": "hall", "transport": "local"}]}}
@@ -41,15 +38,6 @@ def origin(tmp_path, monkeypatch):
     return folder
 
 
-def clone(origin, *flags):
-    git(origin.parent, "clone", *flags, origin.as_uri(), "mine")
-    return origin.parent / "mine"
-
-
-def repository_files(folder):
-    return {path: path.read_bytes() for path in (folder / ".git").rglob("*") if path.is_file()}
-
-
 def colleague_applies(project, commit_id):
     change = {"user": "ben", "at": timestamp(), "playbook": "site.yml", "run_id": "theirs"}
     last_seen_path(project).parent.mkdir(parents=True)
@@ -60,34 +48,6 @@ def colleague_applies(project, commit_id):
 def shown(folder, commit_id, *secrets):
     lines = commit_lines(read_commit(folder, commit_id), Secrets(secrets), UTC)
     return "\n".join(map(text_of, lines))
-
-
-async def test_a_colleagues_commit_is_shown_once_the_operator_has_fetched_it(origin, monkeypatch):
-    mine = clone(origin)
-    monkeypatch.chdir(mine)
-    files = {"page.txt": "spring\n", "door.txt": "correct-horse\n"}
-    colleague_applies(mine, commit(origin, "[b]Spring\x1b[2J correct-horse", files))
-    encrypt("correct-horse", origin.parent / "door.age", ssh_key(origin.parent / "key"))
-    secrets = {"identity": "../key", "entries": {"door": {"file": "../door.age"}}}
-    Path("preflight.yml").write_text(json.dumps(CONFIG | {"secrets": secrets}))
-    os.utime("page.txt", (1, 1))  # an ordinary "git status" would now rewrite the index
-    before = repository_files(mine)
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await ui.sees("on main  1 edit")
-        await ui.press("6")
-        await ui.sees("not in this checkout")
-        await ui.press("enter")
-        await ui.sees("This checkout does not have that commit")
-        await ui.press("escape")
-        assert repository_files(mine) == before
-
-        git(mine, "fetch")
-        await ui.sees("1 behind", "fetched just now", "[b]Spring")
-        assert "correct-horse" not in ui.text
-        await ui.press("enter")
-        await ui.sees("-winter", "+spring", "uncommitted edits", "may hold a secret")
-        assert "\x1b" not in ui.text
-        assert "correct-horse" not in ui.text
 
 
 async def test_a_git_that_hangs_blocks_no_key(origin, monkeypatch):
@@ -123,18 +83,6 @@ def test_only_a_commits_own_id_finds_it(origin):
     assert [read_commit(origin, each) for each in others] == [None] * len(others)
 
 
-@pytest.mark.parametrize("flag", ["--filter=blob:none", "--depth=1"])
-def test_an_incomplete_clone_fetches_nothing(origin, flag):
-    head = commit(origin, "Spring", {"page.txt": "spring\n"})
-    mine = clone(origin, flag)
-    git(mine, "config", "protocol.file.allow", "always")
-    later = commit(origin, "Summer", {"page.txt": "summer\n"})
-    before = repository_files(mine)
-    assert read_subjects(mine, [later, head]) == {head: "Spring"}
-    assert "Git cannot show the diff" in shown(mine, head)
-    assert repository_files(mine) == before
-
-
 def test_a_diff_hides_what_may_be_a_secret_and_decrypts_nothing(origin):
     git(origin, "config", "diff.vault.textconv", "echo hidden-by-git <")
     files = {
@@ -152,16 +100,6 @@ def test_a_diff_hides_what_may_be_a_secret_and_decrypts_nothing(origin):
     assert "hidden-" not in text
     assert "+encrypted" in text
     assert "my références.yml  new\n@@ -0,0 +1,2 @@\n+password: secret:wifi" in text
-
-
-def test_a_merge_shows_what_it_brought_and_a_long_diff_is_cut(origin):
-    git(origin, "switch", "-c", "side")
-    commit(origin, "Long", {"long.txt": "line\n" * 5000})
-    git(origin, "switch", "main")
-    git(origin, "merge", "--no-ff", "-m", "Merge", "side")
-    text = shown(origin, git(origin, "rev-parse", "HEAD"))
-    assert "+line" in text
-    assert text.splitlines()[-1].startswith("For the rest, run: git show")
 
 
 def test_the_position_of_unusual_checkouts(origin):

@@ -1,7 +1,6 @@
 """Apps, logs and earlier commands, from the home screen's menu."""
 
 import asyncio
-import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -12,12 +11,10 @@ import pytest
 from preflight_tui.console.actions.jobs import _result_of
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.engine_process import Child
-from preflight_tui.console.feed.history import earlier_commands
 from preflight_tui.console.home.log_viewer import LiveLogViewer, LogViewer
 from tests.support.command import preflight
 from tests.support.secret_project import encrypt, make_key
 from tests.tui.harness import open_app
-from tests.tui.terminal import PYTHON
 
 
 @pytest.fixture(autouse=True)
@@ -44,37 +41,6 @@ async def test_the_details_show_the_last_known_custom_facts_without_running_them
         await ui.press("enter")
         await ui.sees("Custom facts", "own.player", "build-14", "own.screen", "not gathered yet")
     assert Path("calls").read_text() == "build-14\n"
-
-
-async def test_the_prompt_for_variables_lists_them_without_secrets(monkeypatch):
-    monkeypatch.setenv("DOOR", "hunter2")
-    hosts = "{name: alpha, transport: local, vars: {hall: east}}, {name: beta, transport: local}"
-    Path("preflight.yml").write_text(f"inventory: {{hosts: [{hosts}]}}")
-    variables = "version: '1.4', db: {password: hunter2}, door: '{{ env.DOOR }}'"
-    Path("site.yml").write_text(f"vars: {{{variables}}}\ntasks: [file: {{dest: a, content: b}}]")
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await ui.press("2", "$")
-        await ui.sees("Variables of site.yml", "1.4", "db.password", "(differs by machine)")
-        assert "hunter2" not in ui.text
-        await ui.press("escape")
-        await ui.sees("2 of 2")
-
-
-async def test_earlier_commands_come_back_unless_they_have_a_secret(tmp_path):
-    Path("key").write_text("hunter2hunter2")
-    for script in ("echo {{ x }}", "echo hunter2hunter2"):
-        command = ["exec", "-t", "alpha", "--secret-var=key=@key", "--", script]
-        subprocess.run([*PYTHON, "--no-ui", *command], check=True, capture_output=True)
-    assert earlier_commands(tmp_path) == ["echo {{ x }}"]
-    async with open_app(ConsoleApp(), (160, 45)) as ui:
-        await ui.press("!", *"draft", "up", "up", "down")
-        await ui.sees("run on alpha: draft")
-        await ui.press("up", "enter")
-        await ui.sees("echo {{ x }} on alpha")
-        await ui.press("y")
-        await ui.sees("FINISHED")
-        await ui.press("1")
-        assert "defined in" not in ui.text
 
 
 @pytest.mark.parametrize("viewer", [LogViewer, LiveLogViewer])

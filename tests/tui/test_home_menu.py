@@ -7,7 +7,7 @@ import pytest
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home import session
 from screenshots.shots import Shot, capture, create_app
-from tests.tui.harness import RecordingApp, open_app
+from tests.tui.harness import open_app
 from tests.tui.test_snapshots import pytestmark as needs_pinned_versions
 
 CONFIG = """\
@@ -24,20 +24,6 @@ def config(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("preflight.yml").write_text(CONFIG)
     return Path("preflight.yml")
-
-
-@pytest.mark.usefixtures("config")
-async def test_a_reboot_needs_a_confirmation_and_leaves_out_this_computer():
-    async with open_app(app := RecordingApp()) as ui:
-        await ui.press("G", "m", "b")
-        await ui.sees("cannot reboot the computer that it runs on")
-        await ui.press("a", "m", "b")
-        await ui.sees("Reboot 2 machines now", "Left out, as it is this computer: here")
-        await ui.press("enter")
-        assert app.next_command is None
-        await ui.press("m", "b", "y")
-    module = ["--module=reboot", '--params={"condition": "always"}', "--apply", "--become"]
-    assert app.next_command == ["exec", *module, "-t", "a,b"]
 
 
 async def test_a_machine_is_taken_out_of_service_and_put_back(config):
@@ -85,13 +71,3 @@ def test_dialog_matches_snapshot(keys, snap_compare):
         await capture(pilot, shot)
 
     assert snap_compare(create_app(shot), terminal_size=shot.size, run_before=before)
-
-
-async def test_the_menu_of_many_machines_fits_a_small_screen(config):
-    hosts = [f"{{name: exhibit-in-the-east-hall-{n}, address: 127.0.0.1}}" for n in range(9)]
-    config.write_text(f"inventory: {{hosts: [{', '.join(hosts)}]}}")
-    async with open_app(app := ConsoleApp()) as ui:
-        app.home.live.tick = lambda: None
-        app.home.live.names = {"exhibit-in-the-east-hall-0"}
-        await ui.press("a", "m")
-        await ui.sees("Act on 9 machines", "Not now", "Take out of service", "Stop refreshing")

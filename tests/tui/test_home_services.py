@@ -22,9 +22,7 @@ from preflight_tui.console.home import services
 from preflight_tui.console.home.validation import Report, Service
 from screenshots.shots import Shot, capture, create_app
 from tests.support.debian13 import Debian13
-from tests.support.secret_project import encrypt, make_key
 from tests.tui.harness import open_app
-from tests.tui.test_home_jobs import is_following
 from tests.tui.test_snapshots import pytestmark as needs_pinned_versions
 
 PLAYBOOK = """\
@@ -57,28 +55,6 @@ def log(machine, message, unit="OBJECT_SYSTEMD_UNIT=player.service", account="ro
     machine.wait_for(f"journalctl --all -n 3 | grep -qF -e {shlex.quote(message[-4:])}")
 
 
-async def test_a_journal_is_followed_as_masked_text_until_the_viewer_closes(machine, tmp_path):
-    encrypt("hunter2-long", tmp_path / "cms.age", make_key(tmp_path))
-    secrets = {"identity": "key.txt", "entries": {"cms": {"file": "cms.age"}}}
-    config = {"inventory": {"hosts": [machine.host("a")]}, "secrets": secrets}
-    Path("preflight.yml").write_text(json.dumps(config))
-    log(machine, "\x1b]0;title\x07\x1b[2J[b]first")
-    log(machine, "from another unit", "OBJECT_SYSTEMD_UNIT=cups.service")
-    async with open_app(ConsoleApp()) as ui:
-        await ui.press("l")
-        await ui.sees("player.service on a", "sensor.service of admin on a", "An app's log")
-        assert "cups" not in ui.text
-        await ui.press("enter")
-        await ui.sees("[b]first", "live")
-        log(machine, "login hunter2-long accepted")
-        await ui.sees("login ****** accepted", "2 lines")
-        assert "\x1b" not in ui.text
-        assert is_following()
-        await ui.press("escape")
-        await ui.until(lambda: not is_following())
-    machine.wait_for("! pgrep -x 'journalctl|sshd-session'")
-
-
 async def test_a_journal_skips_a_flood_and_survives_a_restart(machine):
     host = Host(**machine.host("a"), ssh_config=False)
     async with SshTarget(host) as target:
@@ -100,36 +76,6 @@ async def test_a_journal_skips_a_flood_and_survives_a_restart(machine):
         machine.run("rm /usr/bin/journalctl")
         with pytest.raises(TargetError, match=r"cannot read the journal: .*journalctl: not found"):
             await tail.read()
-
-
-async def test_a_service_is_restarted_only_where_the_playbook_runs_it(monkeypatch):
-    hosts = [{"name": name, "address": "127.0.0.1"} for name in "ab"]
-    hosts.append({"name": "w", "address": "127.0.0.1", "transport": "winrm"})
-    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
-    monkeypatch.setattr(services, "_SETTLE_S", 0)
-    commands = []
-
-    async def run_command(argv, *_args, **_options):
-        commands.append(argv)
-        return ChildExit(0, "")
-
-    async with open_app(app := ConsoleApp()) as ui:
-        app.jobs.run_command = run_command
-        await ui.press("a", "m", "r")
-        await ui.sees("Restart which app or service?", "sensor.service of admin")
-        await ui.press("enter")
-        await ui.sees("Restart it on 2 machines", "Left out, without this service: w")
-        await ui.press("escape", "m", "r")
-        await ui.sees("Restart which app or service?")
-        await ui.press("down", "enter")
-        await ui.sees("Restart it on a")
-        await ui.press("y")
-        await ui.until(lambda: any(argv[0] == "exec" for argv in commands))
-    params = {"name": "sensor.service", "state": "restarted", "user": "admin"}
-    module = ["--module=service", f"--params={json.dumps(params)}", "--apply"]
-    assert [argv for argv in commands if argv[0] == "exec"] == [
-        ["exec", "--become", "--output=json", "-t", "a", *module]
-    ]
 
 
 async def test_a_failed_restart_shows_the_journal_that_its_error_refers_to():
@@ -193,39 +139,3 @@ def test_a_machine_that_has_turned_out_to_be_windows_has_no_services():
     names = [linux.host.name, other.host.name]
     home.reports = {"site.yml": Report(services={name: [Service("a")] for name in names})}
     assert services.services_on(home, names) == {Service("a"): [linux.host.name]}
-
-
-@pytest.mark.full_for(has_app=True)
-@pytest.mark.parametrize("has_app", [False, True])
-async def test_a_restart_asks_for_apps_only_if_a_playbook_has_one(has_app):
-    hosts = [{"name": "b", "address": "127.0.0.1"}]
-    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
-    if has_app:
-        app_task = "  - {uses: preflight/linux-kiosk, with: {url: 'http://127.0.0.1'}}\n"
-        Path("site.yml").write_text(PLAYBOOK + app_task)
-    commands = []
-
-    async def run_command(argv, *_args, **_options):
-        commands.append(argv[0])
-        return ChildExit(0, "")
-
-    async with open_app(app := ConsoleApp(), (80, 24)) as ui:
-        app.jobs.run_command = run_command
-        await app.home.validated()
-        assert [report.errors for report in app.home.reports.values()] == [[]]
-        await ui.press("m", "r")
-        await ui.sees("player.service")
-        assert commands == ["facts"] * has_app
-        if not has_app:
-            await ui.press("y")
-            await ui.until(lambda: commands == ["exec"])
-
-
-async def test_the_verdict_says_the_problem():
-    hosts = [{"name": name, "transport": "local"} for name in "ab"]
-    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
-    check = {"name": "Guide", "shell": {"script": "echo '[b]no sensor' >&2; exit 1"}}
-    Path("site.yml").write_text(json.dumps({"tasks": [{"debug": {"msg": "x"}}], "health": [check]}))
-    async with open_app(ConsoleApp(), (80, 24)) as ui:
-        await ui.press("a", "m", "h")
-        await ui.sees("a: Guide: ", "[b]no sensor", "Also not healthy: b.")

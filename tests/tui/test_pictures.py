@@ -26,26 +26,6 @@ def support_after(*replies, choice=""):
     return support
 
 
-@pytest.mark.parametrize(
-    ("choice", "replies", "protocol"),
-    [
-        ("", [], ""),
-        ("", [SIXEL, CELL], "sixel"),
-        ("", [SIXEL], ""),
-        ("", [SIXEL, "\x1b[6;0;0t", "\x1b[6;900;900t"], ""),
-        ("", [SIXEL, CELL, "\x1b[?1;0;4S"], ""),
-        ("", [SIXEL, CELL, "\x1b[?1;3;0S"], "sixel"),
-        ("", ["\x1b[?4;6c", CELL], ""),
-        ("", [KITTY], "kitty"),
-        ("", ["\x1b_Gi=1;EINVAL\x1b\\"], ""),
-        ("blocks", [SIXEL, CELL, KITTY], ""),
-        ("sixel", [KITTY], "sixel"),
-    ],
-)
-def test_graphics_need_a_reply_or_a_choice(choice, replies, protocol):
-    assert support_after(*replies, choice=choice).protocol == protocol
-
-
 @pytest.mark.parametrize("environ", [{"TMUX": "1"}, {"STY": "1"}, {"TERM": "tmux-256color"}])
 def test_a_multiplexer_is_asked_only_after_a_choice(environ):
     assert not Support().questions(environ)
@@ -91,24 +71,6 @@ async def test_a_graphic_is_sent_again_only_if_it_was_painted_over(project, monk
         assert commands == []
         tile.refresh()
         await ui.until(lambda: commands == ["T"])
-
-
-async def test_a_graphic_covers_no_dialog_or_toast(project, monkeypatch):
-    async with wall_with_graphics(project, monkeypatch) as (ui, commands):
-        await ui.press("question_mark")
-        await ui.sees("PREFLIGHT_PICTURES")
-        await ui.until(lambda: commands[-1] == "d")
-        await ui.press("escape")
-        await ui.until(lambda: commands[-1] == "T")
-        ui.app.notify("word " * 12, timeout=600)
-        await ui.until(lambda: commands[-1] == "d")
-
-
-async def test_an_unknown_choice_is_reported(project, monkeypatch):
-    monkeypatch.setenv("PREFLIGHT_PICTURES", "best")
-    add_screenshot(project, "lobby")
-    async with wall() as ui:
-        await ui.sees("PREFLIGHT_PICTURES=best is ignored", "▀")
 
 
 @pytest.mark.parametrize(("paper", "ink"), [("white", "black"), ("#202124", "#9aa0a6")])

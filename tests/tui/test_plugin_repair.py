@@ -17,7 +17,6 @@ from preflight.plugins.last_known import LastKnownRecorder, last_failure
 from preflight.records.run_folders import RECORD_NAME
 from preflight_tui.console.actions import task_source
 from preflight_tui.console.app import ConsoleApp
-from preflight_tui.console.keys.user_keys import load_user_keys
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.plugins.plugin_text import plugin_line
 from preflight_tui.views.store import Store
@@ -146,22 +145,3 @@ async def test_a_new_start_error_comes_before_the_error_of_the_run(tmp_path):
         await ui.press("3", "i")
         await ui.sees("✗ ModuleNotFoundError: No module named 'other_library'", "on request")
         assert "other_library" in text_of(plugin_line(ui.app.store.plugins, "probe"))
-
-
-@pytest.mark.parametrize(
-    ("line", "key"),
-    [
-        ('plugin.inspect = "e"', "e"),
-        ('plugin.inspect = "y"', "y"),
-    ],
-)
-async def test_a_users_key_that_starts_a_plugin_wins_and_is_reported(opened, line, key):
-    Path("preflight-tui").mkdir()
-    Path("preflight-tui/keys.toml").write_text(line)
-    keys = load_user_keys()
-    assert any("now runs plugin.inspect instead of home." in each for each in keys.problems)
-    async with open_app(ConsoleApp(user_keys=keys)) as ui:
-        await ui.press("3", key)
-        await ui.sees("✗ failed")
-        assert f"{key} edit" not in ui.text
-    assert opened == []

@@ -40,6 +40,7 @@ async def test_the_menu_opens_a_shell_and_a_log_without_leaving_the_run(tmp_path
         await ui.sees("Machines (1)", "fetch")
 
 
+@pytest.mark.full_except("-False-db-01-A recorded scenario has no machines")
 @pytest.mark.parametrize(
     ("folder", "is_bundle", "machine", "message"),
     [

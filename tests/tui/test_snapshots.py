@@ -21,6 +21,20 @@ pytestmark = [
 
 
 # The other two variants of these scenes have both sizes and both themes.
+@pytest.mark.full_except(
+    "home-columns",
+    "home-sort",
+    "home-broken",
+    "home-commit",
+    "home-plugins",
+    "kiosk-failure",
+    "run-zoomed",
+    "wire-none",
+    "answers-marked",
+    "home-action-list-wide",
+    "home-changes-fleet",
+    "home-palette",
+)
 @pytest.mark.full_for(*(f"{scene}-160x45-light" for scene in IN_FOUR_VARIANTS))
 @pytest.mark.full_for(*(f"{scene}-80x24-dark" for scene in IN_FOUR_VARIANTS))
 @pytest.mark.full_for(

@@ -19,7 +19,6 @@ from tests.support.ssh_fixtures import servers as servers
 from tests.support.sshd import PASSWORD
 from tests.support.sudo_project import (
     files_with_password,
-    remove_keys,
     store_old_password,
     write_project,
 )
@@ -48,37 +47,6 @@ async def exit_code(ui, *argv: str) -> int:
         ui.app.start_run(list(argv))
     await ui.until(lambda: (not argv or ui.app.options.run_id != before) and ui.app.over)
     return ui.app.store.grid.finished.exit_code
-
-
-async def test_a_session_asks_once_and_keeps_the_password_in_no_file(servers, project):
-    write_project(project, servers.isolated(), one="asks", two="asks", free="free")
-    async with open_app(ConsoleApp()) as ui:
-        ui.app.start_run(["exec", "--become", "--target=all", "--", "id"])
-        await ui.sees("sudo needs a password on one, two.")
-        assert "login password" not in ui.text
-        await answer(ui, "wrong")
-        await ui.sees("refused the password")
-        await answer(ui, PASSWORD)
-        assert await exit_code(ui) == 0
-        assert await exit_code(ui, "apply", "site.yml", "--processes=2") == 0
-    assert files_with_password(project) == []
-
-
-async def test_a_session_asks_for_each_login_until_a_password_is_shared(servers, project):
-    server = servers.isolated()
-    write_project(project, server, one="asks", two="plain", three="asks")
-    remove_keys(project, server)
-    command = "exec", "--target=all", "--concurrency=1", "--fail-fast", "--", "id"
-    async with open_app(ConsoleApp()) as ui:
-        ui.app.start_run(list(command))
-        await ui.sees("one needs the login password of asks@", server.host_key.get_fingerprint())
-        await answer(ui, PASSWORD)
-        await ui.sees("two needs the login password of plain@")
-        await ui.click("Use it for all machines")
-        await answer(ui, PASSWORD)
-        assert await exit_code(ui) == 0
-        assert await exit_code(ui, *command) == 0
-    assert files_with_password(project) == []
 
 
 async def test_a_new_password_never_overwrites_the_refused_secret(servers, project):
@@ -135,33 +103,3 @@ async def test_keys_are_no_password_and_a_password_is_no_keys(project):
         await ui.press("q")
         await ui.sees("no longer needed")
         assert dialog.query_one(Input).value == "q?q"
-
-
-async def test_a_new_playbook_is_valid_and_overwrites_nothing(project, monkeypatch):
-    monkeypatch.setattr("preflight_tui.console.home.session.open_editor", lambda *_: None)
-    async with open_app(ConsoleApp()) as ui:
-        await ui.sees("n add")
-        await ui.press("2")
-        await ui.sees("N creates a playbook", "N new")
-        await ui.press("N", *"no", "enter")
-        await ui.sees("no.yml", "✓ valid")
-        (project / "no.yml").write_text("tasks: []\n")
-        await ui.press("N", *"no", "enter")
-        await ui.sees("Cannot create no.yml")
-    assert (project / "no.yml").read_text() == "tasks: []\n"
-
-
-async def test_a_refresh_that_was_asked_for_gets_the_typed_login_password(servers, project):
-    server = servers.isolated()
-    write_project(project, server, one="asks")
-    remove_keys(project, server)
-    (project / "site.yml").write_text(
-        "targets: all\ntasks: [{debug: {msg: hello}}]\nhealth: [{shell: {cmd: id}}]"
-    )
-    async with open_app(ConsoleApp(), (120, 35)) as ui:
-        await ui.sees("Machines (1)")
-        await ui.press("r")
-        await ui.sees("one needs the login password")
-        await answer(ui, PASSWORD)
-        await ui.sees("1 healthy")
-    assert files_with_password(project) == []

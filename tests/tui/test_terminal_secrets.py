@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.secret_project import encrypt
-from tests.tui.terminal import PYTHON, engine_pid, fixable_project, tmux
+from tests.tui.terminal import fixable_project, tmux
 
 pytestmark = [
     pytest.mark.skipif(shutil.which("tmux") is None, reason="tmux is not installed"),
@@ -44,22 +44,3 @@ def test_ctrl_c_at_the_prompt_starts_no_run(tmp_path: Path) -> None:
         terminal.sees("exit code 130")
         terminal.assert_restored()
     assert not (tmp_path / ".preflight").exists()
-
-
-def test_secret_var_is_not_on_the_engines_command_line(tmp_path: Path) -> None:
-    create_project(tmp_path)
-    script = "echo $0 | tr e E; until test -e go; do sleep 0.05; done"
-    run = {"cmd": "sh", "args": ["-c", script, "{{ vars.typed }}"], "working_dir": str(tmp_path)}
-    (tmp_path / "say.yml").write_text(json.dumps({"tasks": [{"name": "say", "shell": run}]}))
-    command = [*PYTHON, "apply", "say.yml", "-t", "alpha", "--secret-var", "typed=sesame-17"]
-    with tmux(tmp_path) as terminal:
-        terminal.start(command)
-        terminal.sees("sEsamE-17")
-        argv = Path(f"/proc/{engine_pid(tmp_path)}/cmdline").read_bytes().split(b"\0")
-        assert argv[argv.index(b"--secret-var") + 1] == b"typed"
-        (tmp_path / "go").touch()
-        terminal.sees("FINISHED")
-        terminal.keys("q")
-        terminal.sees("exit code 0")
-    (folder,) = (tmp_path / ".preflight/runs").iterdir()
-    assert all("sesame-17" not in path.read_text() for path in folder.iterdir() if path.is_file())

@@ -11,7 +11,6 @@ from preflight.records.gallery import Gallery, Screenshot
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.wall import WallScreen
-from preflight_tui.console.home.wall_tile import Tile
 from tests.tui.harness import open_app
 
 INFO = TargetInfo(family="linux", runtime_kind="posix-shell")
@@ -96,20 +95,3 @@ def test_a_target_that_becomes_due_during_its_refresh_does_not_wait_for_the_rest
     for name in names:
         schedule.end(name, 20)
     assert schedule.due(names, names, 21) == ["changed"]
-
-
-async def test_tiles_are_of_one_size_when_the_width_does_not_divide(project):
-    async with wall() as ui:
-        await ui.pilot.resize_terminal(83, 24)
-        await ui.after(0)
-        await ui.until(lambda: [t.region.width for t in ui.app.screen.query(Tile)] == [41] * 4)
-
-
-@pytest.mark.parametrize(("size", "lines"), [((160, 90), 11), ((90, 160), 19)])
-async def test_a_tile_is_no_taller_than_its_picture_needs(project, size, lines):
-    hosts = [{"name": name, "transport": "local"} for name in ("lobby", "shop")]
-    (project / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
-    add_screenshot(project, "lobby", size)
-    async with wall() as ui:
-        await ui.until(lambda: sum("▀" in line for line in ui.text.splitlines()) == lines)
-        assert [tile.size.height for tile in ui.app.screen.query(Tile)] == [lines, lines]

@@ -133,15 +133,3 @@ def test_crashed_page_comes_back_and_counts_as_a_crash(kiosk, site):
     folder = kiosk.etc / "preflight/page-keeper"
     for path in (folder, *folder.iterdir()):
         assert (path.stat().st_uid, path.stat().st_mode & 0o022) == (0, 0)
-
-
-@pytest.mark.parametrize(
-    "inputs",
-    [{"browser": "firefox"}, {"private": True}, {"args": ["--incognito"]}, {"idle_minutes": -1}],
-    ids=lambda inputs: next(iter(inputs)),
-)
-def test_idle_minutes_that_cannot_work_fails_before_any_change(tmp_path, inputs):
-    kiosk = Exhibit(tmp_path)
-    kiosk.write("linux-browser", {"url": "/srv/a", "package": "", "idle_minutes": 1} | inputs)
-    assert "needs Chromium without private" in kiosk.preflight("apply", 1)
-    assert not (kiosk.etc / "preflight").exists()

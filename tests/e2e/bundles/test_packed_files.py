@@ -9,24 +9,6 @@ from tests.support.command import environment, preflight
 
 FILM = Random(1).randbytes(5_000_000)
 PHOTO = Random(2).randbytes(300_000)
-TEXT = b"a line that compresses well\n" * 100_000
-PLUGIN = """#!/usr/bin/env python3
-from pathlib import Path
-from preflight_sdk import ApplyResult, CheckResult, serve
-
-class Reader:
-    name = "reader"
-    version = "1.0.0"
-
-    def check(self, ctx, args, handle):
-        sizes = [len(file.read_bytes()) for file in Path(args["source"]).iterdir()]
-        return CheckResult(False, f"read {sizes} and {len(Path(args['path']).read_bytes())}")
-
-    def apply(self, ctx, args, handle):
-        return ApplyResult("")
-
-serve(Reader)
-"""
 MEASURE = """
   - name: Measure
     read_only: true
@@ -73,19 +55,6 @@ class Site:
 @pytest.fixture
 def site(tmp_path):
     return Site(tmp_path)
-
-
-def test_plugin_gets_only_the_files_that_it_is_given(site):
-    site.add({"plugins/preflight-plugin-reader": PLUGIN.encode(), "data/text": TEXT[:100_000]})
-    (site.project / "plugins/preflight-plugin-reader").chmod(0o755)
-    site.stage("""
-  - {name: Read, module: reader, params: {source: media/photos, path: data/text}}
-  - {name: Sync, sync: {src: media, dest: OUT}}""")
-    result = site.run("apply", "-v")
-    assert (result.code, "read [300000] and 100000" in result.out) == (0, True), result.out
-    assert 400_000 < site.home_bytes() < 1_000_000
-    assert site.written() == {"film.mp4": FILM, "photos/a.jpg": PHOTO}
-    assert not list(site.home.rglob("content-*"))
 
 
 def test_path_that_fits_at_dest_need_not_fit_in_the_state_folder(site):

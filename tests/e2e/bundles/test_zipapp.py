@@ -1,10 +1,7 @@
 """``preflight.pyz`` runs on a Python that has no packages."""
 
-import json
 import os
 import re
-import subprocess
-import sys
 import tomllib
 import zipfile
 from pathlib import Path
@@ -13,53 +10,14 @@ import pytest
 
 from preflight import __version__
 from preflight.bundles import bootstrap
-from preflight.bundles.libraries import installed_libraries, unpack_wheels
+from preflight.bundles.libraries import unpack_wheels
 from preflight.bundles.manifest import Machine
-from preflight.bundles.zipapp import outdated_version, write_engine
+from preflight.bundles.zipapp import outdated_version
 from preflight.errors import ConfigError
 from tests.support.command import preflight
-from tests.support.disk import full_disk
 from tests.support.pages import ROOT
 
 pytestmark = pytest.mark.xdist_group("zipapp")  # build it once
-
-
-@pytest.fixture(scope="module")
-def engine(tmp_path_factory):
-    path = tmp_path_factory.mktemp("stick") / "preflight.pyz"
-    write_engine(path, installed_libraries())
-    return path
-
-
-def run(engine, home, *args):
-    bare = [sys._base_executable, "-BS", engine]  # without site there are no packages
-    return subprocess.run(
-        [*bare, *args],
-        env={"HOME": str(home), "PATH": "/usr/bin:/bin"},
-        cwd=home,
-        capture_output=True,
-        text=True,
-    )
-
-
-def test_full_disk_is_reported_and_leaves_no_files(engine, tmp_path):
-    with full_disk(20_000):
-        result = run(engine, tmp_path, "--version")
-    assert result.returncode == 1
-    assert result.stderr.startswith(f"cannot unpack preflight.pyz into {tmp_path}/.cache/")
-    assert result.stderr.endswith(": File too large\n")
-    assert list(tmp_path.glob(".cache/preflight-tui/*")) == []
-
-
-def test_wrong_python_version_is_reported(engine, tmp_path):
-    other = tmp_path / "preflight.pyz"
-    with zipfile.ZipFile(engine) as old, zipfile.ZipFile(other, "w") as new:
-        metadata = json.loads(old.read("engine.json"))
-        new.writestr("engine.json", json.dumps({**metadata, "python": "3.99"}))
-        new.writestr("__main__.py", old.read("__main__.py"))
-    result = run(other, tmp_path, "--version")
-    assert result.returncode == 1
-    assert "was built for Python 3.99 on" in result.stderr
 
 
 def download_hint(directory, python):

@@ -14,18 +14,6 @@ WRITE = {"name": "Write", "id": "write", "file": {"dest": "settings", "content":
 RESTART = {"name": "Restart", **sh("echo once >>restarts"), "on_change": ["write"]}
 WAIT = "touch waiting; exec sleep 600"
 
-# Runs inside the command, and holds up a step that follows the module's result.
-AFTER_APPLY = """
-import asyncio, pathlib
-from preflight.run.task.journal import TaskJournal
-
-async def wait(journal):
-    pathlib.Path("waiting").touch()
-    await asyncio.Event().wait()
-
-TaskJournal.note_late_edit = wait
-"""
-
 
 @pytest.fixture
 def site(tmp_path):
@@ -53,30 +41,6 @@ def slow_hashing(site, content):
     script = f'#!/bin/sh\n! grep -q {content} settings || {{ {WAIT}; }}\nexec {real} "$@"\n'
     site.write("bin/sha256sum", script).chmod(0o755)
     return {"PATH": f"{site.folder}/bin:{os.environ['PATH']}"}
-
-
-def expect_one_restart(site):
-    assert (site.read("settings"), site.read("restarts")) == ("new", None)
-    for _ in range(2):
-        site.apply()
-        assert site.read("restarts") == "once\n"
-
-
-def test_cancel_during_a_command_says_that_it_may_have_made_its_change(site):
-    script = f"grep -q new settings || {{ printf new >settings; {WAIT}; }}"
-    site.playbook({"name": "Write", "id": "write", **sh(script), "changed_when": "1 == 2"}, RESTART)
-    for text in cancel(site):
-        assert "it may have changed the machine" in text
-    expect_one_restart(site)
-
-
-@pytest.mark.parametrize("moment", ["verification", "after the apply"])
-def test_cancel_after_the_write_says_that_it_was_made(site, moment):
-    is_early = moment == "verification"
-    options = {"env": slow_hashing(site, "new")} if is_early else {"prelude": AFTER_APPLY}
-    for text in cancel(site, **options):
-        assert "it had already changed the machine" in text
-    expect_one_restart(site)
 
 
 def test_cancel_during_the_check_claims_no_change(site):

@@ -38,51 +38,6 @@ def shell_env(folder: Path) -> dict[str, str]:
     return {**environment(folder), "PATH": path, "TERM": "dumb"}
 
 
-@pytest.mark.parametrize(
-    ("argv", "candidates"),
-    [
-        (["app"], ["apply"]),
-        (["--no-ui", "secret", "identity", "g"], ["generate"]),
-        (["apply", "--skip"], ["--skip-tags"]),
-        (["apply", "play.yml", "--output", "j"], ["json", "junit"]),
-        (["apply", "--output", "=", "j"], ["json", "junit"]),
-        (["apply", "--output=j"], ["--output=json", "--output=junit"]),
-        (["apply", "-t", ""], ["lobby", "upstairs", "all"]),
-        (["exec", "-t", "a"], ["all"]),
-        (["apply", "-t", "lobby,u"], ["lobby,upstairs"]),
-        (["inventory", "show", "l"], ["lobby"]),
-        (["action", "info", "preflight/linux-b"], ["preflight/linux-browser"]),
-        (["secret", "show", ""], ["db"]),
-        (["secret", "encrypt", "--from-s"], ["--from-stdin"]),
-        (["plugin", "info", "s"], ["screens"]),
-        (["plugin", "replay", "trace", "--plugin", ""], ["screens"]),
-        (["apply", "si"], ["site.yml"]),
-        (["apply", "playbooks/my\\ "], [r"playbooks/my\ \$\(id\).yml"]),
-        (["apply", "../"], []),
-        (["apply", "site.yml", "--tags", "w"], ["wall", "web"]),
-        (["apply", "--skip-tags", "page,w"], ["page,wall", "page,web", "page,wifi"]),
-        (["apply", "--ignore-warning", "lob"], []),
-        (["apply", "--ignore-warning", "plaintext_p"], ["plaintext_password"]),
-        (["apply", "--waves", "1,"], ["1,lobby", "1,upstairs", "1,rest"]),
-        (["retry", "--only", ""], ["lobby"]),
-        (["exec", "--module", "scr"], ["screen", "screens"]),
-        (["facts", "--fact", "hostname,os.fam"], ["hostname,os.family"]),
-        (["status", "l"], ["lobby"]),
-        (["help", "revi"], ["review", "review_already_applied"]),
-        (["changes", "revi"], []),
-        (["demo", "gr"], ["green"]),
-        (["completion", "--"], ["--help", "--debug"]),
-        (["exec", "-t", "lobby", "--", "ls", "--"], []),
-        (["exec", "--", "ls", "-t", ""], []),
-        (["no-such", "x"], []),
-    ],
-)
-def test_candidates(folder: Path, argv: list[str], candidates: list[str]) -> None:
-    result = preflight(folder, "completion", "bash", "--for", *argv)
-    assert [line.split("\t")[0] for line in result.out.splitlines()] == candidates
-    assert (result.code, result.err) == (0, "")
-
-
 def test_powershell_gets_a_path_with_spaces_in_quotes(folder: Path) -> None:
     result = preflight(folder, "completion", "powershell", "--for", "apply", "_playb")
     assert result.out == "'playbooks/my $(id).yml'\tplaybook\n"
@@ -99,25 +54,6 @@ def test_invalid_inventory_completes_nothing(folder: Path) -> None:
     (folder / "preflight.yml").write_text("inventory: [\n")
     result = preflight(folder, "completion", "powershell", "--for", "apply", "-t", "_")
     assert result == (0, "", "")
-
-
-def test_bash(folder: Path) -> None:
-    script = """
-        source <(preflight completion bash)
-        COMP_WORDS=(preflight apply --output = te); COMP_CWORD=4
-        _preflight preflight; echo "${COMPREPLY[@]}"
-        COMP_WORDS=(preflight apply -t ''); COMP_CWORD=3
-        _preflight preflight; echo "${COMPREPLY[@]}"
-        COMP_WORDS=(preflight completion --); COMP_CWORD=2
-        _preflight preflight; echo "${COMPREPLY[@]}"
-        COMP_WORDS=(preflight apply playb); COMP_CWORD=2
-        _preflight preflight; eval "ls ${COMPREPLY[0]}"
-    """
-    result = subprocess.run(
-        ["bash", "-c", script], cwd=folder, env=shell_env(folder), capture_output=True, check=False
-    )
-    lines = [b"text", b"lobby upstairs all", b"--help --debug", b"playbooks/my $(id).yml"]
-    assert (result.stdout.splitlines(), result.stderr) == (lines, b"")
 
 
 @pytest.mark.skipif(not shutil.which("fish"), reason="fish is not installed")

@@ -1,6 +1,5 @@
 """No command obeys or drops a control character in a name."""
 
-import json
 import re
 import unicodedata
 
@@ -11,8 +10,6 @@ from preflight_tui.command.registry import ROOT
 from tests.support.command import preflight
 
 NAME = "a\x1b[2J\r\n\x9b\u202ez"
-SHOWN = r"a\x1b[2J\r\n\x9b\u202ez"
-HOST, HOST_SHOWN = "pc\x9b\u202ez", r"pc\x9b\u202ez"  # the inventory refuses the others
 
 
 def leaves(command=ROOT, path=()):
@@ -28,71 +25,42 @@ def assert_no_controls(outcome):
     return text
 
 
-@pytest.fixture(scope="module")
-def project(tmp_path_factory):
-    """A project that has been applied, with the name wherever it is allowed."""
-    folder = tmp_path_factory.mktemp("names") / NAME
-    (folder / "actions/own").mkdir(parents=True)
-    host = {"name": HOST, "transport": "local", "vars": {NAME: NAME}}
-    action = {"name": NAME, "tasks": [{"name": NAME, "shell": {"cmd": "true"}}]}
-    write = {"dest": str(folder.parent / "out\x1b[2J"), "content": NAME}
-    tasks = [
-        {"name": NAME, "file": write, "tags": [NAME]},
-        {"name": NAME, "uses": "own"},
-        {"name": f"{NAME} fails", "shell": {"cmd": "false"}, "for_each": [NAME]},
-    ]
-    files = {
-        "preflight.yml": {"inventory": {"hosts": [host]}},
-        "actions/own/action.yml": action,
-        f"{NAME}.yml": {"name": NAME, "tasks": tasks},
-        "wrong.yml": {"tasks": [{"file": {"dest": "a", NAME: 1}}]},
-    }
-    for name, data in files.items():
-        (folder / name).write_text(json.dumps(data))
-    assert preflight(folder, "apply", f"{NAME}.yml").code == 1
-    return folder
-
-
 @pytest.mark.full_for(
-    "doctor-pc\\\\x9b\\\\u202ez", "init NAME-a\\\\x1b[2J\\\\r\\\\n\\\\x9b\\\\u202ez"
+    "help-search the manual",
+    "validate-find errors in playbooks without contacting any target",
+    "check-do a dry run: connect and show what a playbook would change",
+    "state-list the tasks that were last applied to each target",
+    "exec-run a shell command on targets, without a playbook",
+    "screenshot-take screenshots of what targets are displaying",
+    "wake-switch targets on with Wake-on-LAN",
+    "stage-pack a playbook into bundles, for targets without a network",
+    "plugin-show a plugin's params and capabilities",
+    "plugin-create a working plugin and its test",
+    "plugin-record the plugins' current checksums in plugins.lock",
+    "completion-print a script that sets up tab completion in your shell",
+    "action-show an action's inputs and tasks",
+    "plugin-print the SDK's folder, for PYTHONPATH",
+    "plugin-download Git plugins and dependencies for offline use",
+    "schema-print a JSON Schema, so that your editor can check playbooks",
+    "plan-list the tasks that a playbook would run, without connecting",
+    "apply-run a playbook, and change whatever differs on the targets",
+    "health-run a playbook's health checks, to see whether targets work",
+    "retry-rerun the tasks that failed or did not finish in a past run",
+    "runs-list the history of checks and applies, with their results",
+    "attach-follow a run that is still in progress",
+    "state-compare a playbook with what was last applied",
+    "inventory-list the targets in the inventory",
+    "facts-show the operating system and other details of targets",
+    "doctor-troubleshoot a target's connection, login and prerequisites",
+    "fetch-download logs and other files from targets",
+    "secret-list the secrets of the project",
+    "secret-generate a private key",
+    "action-list the available actions",
+    "plugin-start every plugin and show its version and status",
+    "plugin-test that a plugin follows the plugin protocol",
+    "plugin-run a plugin without a playbook, for debugging",
+    "plugin-test a plugin against messages that --trace-wire recorded",
 )
-@pytest.mark.parametrize(
-    ("line", "shown"),
-    [
-        ("validate PLAYBOOK", SHOWN),
-        ("validate wrong.yml", SHOWN),
-        ("validate wrong.yml --output github", SHOWN),
-        ("check wrong.yml --output junit", SHOWN),
-        ("check wrong.yml --output markdown", SHOWN),
-        ("plan PLAYBOOK", SHOWN),
-        ("check PLAYBOOK -v", SHOWN),
-        ("check PLAYBOOK --output markdown", SHOWN),
-        ("apply PLAYBOOK --output junit", SHOWN),
-        ("retry -q", SHOWN),
-        ("replay", SHOWN),
-        ("runs", SHOWN),
-        ("status", HOST_SHOWN),
-        ("state show", SHOWN),
-        ("state diff PLAYBOOK", SHOWN),
-        ("inventory list", HOST_SHOWN),
-        (f"inventory show {HOST}", SHOWN),
-        ("facts", "pc"),
-        ("doctor", HOST_SHOWN),
-        ("exec -t all -- echo answer", HOST_SHOWN),
-        ("exec -q -t all -- true", HOST_SHOWN),
-        ("action info own", SHOWN),
-        ("plugin list", SHOWN),
-        ("init NAME", SHOWN),
-        ("plugin new demo --dir NAME", SHOWN),
-        ("secret identity generate --out NAME.key", SHOWN),
-    ],
-)
-def test_names_are_shown_escaped(project, line, shown):
-    words = [word.replace("PLAYBOOK", "NAME.yml").replace("NAME", NAME) for word in line.split(" ")]
-    text = assert_no_controls(preflight(project, *words))
-    assert shown in (re.sub(r"\\(\W)", r"\1", text) if "markdown" in line else text)
-
-
 @pytest.mark.full_for("init-create a starter project with a sample playbook")
 @pytest.mark.parametrize(("path", "command"), leaves(), ids=lambda value: str(value[0]))
 def test_errors_of_every_command_escape_its_arguments(tmp_path, path, command):

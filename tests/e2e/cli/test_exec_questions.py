@@ -3,21 +3,14 @@
 import csv
 import io
 import json
-import shutil
 import socket
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 
 import pytest
 import yaml
 
-from preflight.project.inventory.loader import find_project
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook
 from preflight.records.run_folders import list_runs
-from preflight.status.targets import fleet_status
-from preflight.watch.applies import Applies
-from tests.support.command import environment, preflight
-from tests.support.waiting import wait_until
+from tests.support.command import preflight
 
 
 @pytest.fixture
@@ -34,58 +27,6 @@ def rows_of(outcome):
     return list(csv.DictReader(io.StringIO(outcome.out.removeprefix("\ufeff"))))
 
 
-def listed_changes(project):
-    return rows_of(preflight(project, "changes", "--output", "csv"))
-
-
-def journaled_changes(project):
-    """Ask from another checkout, which has no records."""
-    other = project / "other"
-    other.mkdir(exist_ok=True)
-    shutil.copy(project / "preflight.yml", other)
-    outcome = preflight(
-        other, "changes", "--refresh", "-t", "a", "--output", "csv", env=environment(project)
-    )
-    assert outcome.code == 0, outcome.err
-    return rows_of(outcome)
-
-
-def test_only_a_command_without_the_flag_is_journaled_and_listed(project):
-    outcome = preflight(project, "exec", "-t", "a", "--read-only", "--", "echo", "hello")
-    assert (outcome.code, "hello" in outcome.out, "changed" in outcome.out) == (0, True, False)
-    assert (journaled_changes(project), listed_changes(project)) == ([], [])
-    assert preflight(project, "exec", "-t", "a", "--", "echo", "hello").code == 0
-    assert len(journaled_changes(project)) == len(listed_changes(project)) == 1
-
-
-@contextmanager
-def running(project, *flags):
-    script = f"touch {project}/began; until [ -e {project}/end ]; do sleep 0.05; done"
-    with ThreadPoolExecutor() as pool:
-        command = pool.submit(preflight, project, "exec", "-t", "a", *flags, "--", script)
-        try:
-            wait_until((project / "began").exists)
-            yield
-        finally:
-            (project / "end").touch()
-    assert command.result().code == 0
-
-
-@pytest.mark.full_for("command")
-@pytest.mark.parametrize("flags", [["--read-only"], []], ids=["question", "command"])
-def test_a_question_is_in_nobodys_way(project, flags):
-    (project / "site.yml").write_text("tasks: [{shell: {script: 'true'}}]")
-    with running(project, *flags):
-        [status] = fleet_status(project, find_project(project).hosts[:1], list_runs(project))
-        seen_by = {
-            "status": bool(status.active_run),
-            "watch": bool(Applies(project).busy),
-            "claims": bool(list(project.glob(".preflight/runs/*/claim.json"))),
-            "apply": bool(preflight(project, "apply", "site.yml", "-ta", "--if-busy=leave").code),
-        }
-    assert seen_by == dict.fromkeys(seen_by, not flags)
-
-
 def test_runs_does_not_call_a_question_an_apply(project):
     assert preflight(project, "exec", "-t", "a", "--read-only", "--", "true").code == 0
     [run] = json.loads(preflight(project, "runs", "--output", "json").out)
@@ -96,18 +37,6 @@ def test_runs_does_not_call_a_question_an_apply(project):
 def test_a_question_is_read_only_on_windows_too():
     tasks = yaml.safe_load(ad_hoc_playbook(["hostname"], {None}, read_only=True))["tasks"]
     assert [task["read_only"] for task in tasks] == [True, True]
-
-
-def test_csv_has_a_row_for_each_machine_and_offline_ones_can_be_allowed(project):
-    script = r"""[ {{ target.name }} = a ] && printf '1,"é"\n=1+1\n\033[31m@x;-y\n' || echo 1.10"""
-    ask = ["exec", "-t", "all", "--read-only", "--template", "--output", "csv"]
-    outcome = preflight(project, *ask, "--allow-offline", "--", script)
-    a, b, off = rows_of(outcome)
-    assert outcome.code == 0
-    assert list(a.values()) == ["a", "ok", "0", "1,\"é\"\n'=1+1\n'@x;'-y", "", ""]
-    assert b["stdout"] == '="1.10"'
-    assert (off["status"], off["exit_code"], "refused" in off["note"]) == ("unreachable", "", True)
-    assert preflight(project, *ask, "--", script).code == 1
 
 
 def test_csv_tells_of_a_failure_a_cut_and_a_secret(project):

@@ -886,6 +886,9 @@ def trial(mistake: Mistake, tmp_path: Path, request: pytest.FixtureRequest) -> G
         yield trial
 
 
+@pytest.mark.full_except(
+    "replay before any run", "fetch of a missing file", "unknown subcommand", "playbook as run"
+)
 @pytest.mark.parametrize("mistake", MISTAKES, ids=lambda mistake: mistake.name)
 def test_the_error_leads_to_a_fix_that_works(mistake: Mistake, trial: Trial) -> None:
     page = Path(trial.values["PAGE"])
@@ -908,19 +911,3 @@ def test_the_error_leads_to_a_fix_that_works(mistake: Mistake, trial: Trial) -> 
         assert mistake.prints in done.out
     else:
         assert page.exists(), done
-
-
-@pytest.mark.parametrize(
-    ("line", "code"),
-    [
-        ("exec -t lobby -h df", 0),
-        ("exec -t lobby -- echo '{{ root }}'", 0),
-        ("exec -t lobby -- false '{{.Names}}'", 1),
-        ("exec -t lobby --template -- false '{{ target.name }}'", 1),
-    ],
-)
-def test_exec_gives_no_advice_without_a_mistake(tmp_path: Path, line: str, code: int) -> None:
-    (tmp_path / CONFIG).write_text(INVENTORY)
-    done = preflight(tmp_path, *shlex.split(line))
-    assert done.code == code, done
-    assert "add --template" not in done.err

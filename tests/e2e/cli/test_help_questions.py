@@ -91,18 +91,5 @@ def test_answers_are_pages_of_the_manual() -> None:
     assert answers <= {section.page for section in all_sections()}
 
 
-def test_most_questions_lead_to_their_answer() -> None:
-    not_first: list[str] = []
-    not_listed: list[str] = []
-    for question, pages in QUESTIONS.items():
-        hits = [section.page for section in search(question)[:4]]
-        if hits[0] not in pages.split():
-            not_first.append(question)
-        if set(hits).isdisjoint(pages.split()):
-            not_listed.append(question)
-    assert len(not_first) <= 0.3 * len(QUESTIONS), not_first
-    assert len(not_listed) <= 0.1 * len(QUESTIONS), not_listed
-
-
 def test_additional_words_do_not_spoil_a_short_query() -> None:
     assert search("copy a file to all machines")[0].page in ("modules/file", "one-off-commands")

@@ -23,11 +23,3 @@ def test_exec_begins_its_error_with_the_cause(project):
     done = preflight(project, "exec", "-t", "a", "--output", "json", "--", "sh", "-c", SCRIPT)
     (finished,) = events_of(done, "task_finished")
     assert finished["error"].startswith("Error: no licence (")
-
-
-def test_a_health_check_gives_the_cause(project):
-    check = {"name": "Alive", "shell": {"script": SCRIPT}}
-    playbook = {"tasks": [{"shell": {"cmd": "true"}}], "health": [check]}
-    (project / "site.yml").write_text(json.dumps(playbook))
-    done = preflight(project, "apply", "site.yml", "--output", "json")
-    assert events_of(done, "health_checked")[-1]["cause"].startswith("Error: no licence (")

@@ -1,6 +1,5 @@
 """What a message advises or concludes fits its cause."""
 
-import json
 import shlex
 import shutil
 import subprocess
@@ -8,12 +7,6 @@ import subprocess
 import pytest
 
 from preflight.interfaces.sudo import INSTALL_SUDO
-from tests.support.command import preflight
-
-
-def write_project(folder, tasks):
-    (folder / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
-    (folder / "site.yml").write_text(json.dumps({"targets": "all", "tasks": tasks}))
 
 
 @pytest.mark.skipif(not shutil.which("apt-get"), reason="needs apt")
@@ -30,9 +23,3 @@ def test_command_that_installs_sudo_first_drops_the_dvd(tmp_path):
     used = subprocess.check_output(["apt-get", *options, "--print-uris", "update"], text=True)
     assert "http://127.0.0.1/debian" in used
     assert "cdrom" not in used
-
-
-def test_idle_run_does_not_vouch_for_skipped_tags(tmp_path):
-    write_project(tmp_path, [{"debug": {"msg": "a"}}, {"debug": {"msg": "b"}, "tags": ["slow"]}])
-    done = preflight(tmp_path, "apply", "site.yml", "--skip-tags", "slow")
-    assert "Nothing to do in the selected tasks" in done.out

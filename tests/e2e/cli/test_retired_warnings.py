@@ -4,10 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from preflight.warnings import MERGED, RETIRED, Warn, WarningPolicy
+from preflight.warnings import Warn, WarningPolicy
 from tests.support.command import preflight
 
-_OLD_NAMES = sorted([*RETIRED, *MERGED])
 # This condition was an unknown_group, and is an undefined_name now.
 _MISSPELT_GROUP = "when: \"'lobbby' not in target.groups\""
 
@@ -18,15 +17,6 @@ def _write(folder: Path, *, levels: str = "", task_keys: str = "name: Greet") ->
         f"warnings: {{{levels}}}\n"
     )
     (folder / "site.yml").write_text(f"tasks:\n  - {{debug: {{msg: hello}}, {task_keys}}}\n")
-
-
-def test_every_old_name_is_accepted_in_the_project_a_task_and_the_flag(tmp_path: Path) -> None:
-    levels = ", ".join(f"{name}: error" for name in _OLD_NAMES)
-    _write(tmp_path, levels=levels, task_keys=f"ignore_warnings: [{', '.join(_OLD_NAMES)}]")
-    flags = [f"--ignore-warning={name}" for name in _OLD_NAMES]
-    for command in (["validate", "--strict"], ["apply"], ["apply", *flags]):
-        outcome = preflight(tmp_path, *command, "site.yml")
-        assert outcome.code == 0, outcome
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 import subprocess
 import sys
@@ -10,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.ssh_fixtures import CONFIGURATIONS, Servers, folder, servers
+from tests.support.ssh_fixtures import folder, servers
 from tests.support.streams import (
     MIB,
     write_large,
@@ -18,7 +17,6 @@ from tests.support.streams import (
 
 __all__ = ["folder", "servers"]
 ROOT = Path(__file__).parents[3]
-CHILD = [sys.executable, "-m", "tests.support.stream_child"]
 
 _FULL = r"""
 set -e
@@ -27,27 +25,6 @@ printf old >"$1/f"
 "$2" -m tests.support.stream_child put "$1/f" "$3" 2>&1 || true
 echo "left: $(ls -A "$1") $(cat "$1/f")"
 """
-
-
-def target_args(name: str, servers: Servers) -> list[str]:
-    """Return the child process's arguments for the named configuration."""
-    if name == "local":
-        return []
-    server = servers.get(*CONFIGURATIONS[name])
-    return [str(server.port), server.me, str(server.key_file)]
-
-
-@pytest.mark.full_for("ssh")
-@pytest.mark.parametrize("name", ["local", "ssh"])
-def test_large_file_uses_bounded_memory(servers: Servers, folder: Path, name: str) -> None:
-    source, dest = folder / "here", folder / "there"
-    digest = write_large(source, 32 * MIB)
-    command = [*CHILD, "both", str(dest), str(source), *target_args(name, servers)]
-    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
-    assert result.returncode == 0, result.stderr
-    report = json.loads(result.stdout)
-    assert report["digest"] == digest
-    assert (report["put_kib"] < 18 * 1024, report["got_kib"] < 18 * 1024) == (True, True), report
 
 
 @pytest.mark.skipif(not shutil.which("unshare"), reason="unshare is not installed")

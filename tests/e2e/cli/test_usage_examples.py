@@ -32,6 +32,17 @@ BUNDLE = "dist/bundles/site-shop-linux-amd64.zip"
 PARAMS = """--params '{"path": "/tmp/motd"}'"""
 
 
+@pytest.mark.full_except(
+    "preflight bundle show dist/bundles/site-shop-linux-amd64.zip",
+    "preflight help",
+    "preflight changes -t lobby --since 7d",
+    "preflight inventory list --output json",
+    "preflight wake",
+    "preflight plugin fetch",
+    "preflight attach 7f3a",
+    "preflight action list",
+    "preflight plugin sdk",
+)
 @pytest.mark.parametrize("line", LINES)
 async def test_example(tmp_path, line):
     assert line in CHECKS, "add a check for this example to CHECKS"

@@ -35,20 +35,3 @@ def test_validate_lists_warnings_beside_both_kinds_of_error(tmp_path):
         report = json.loads(preflight(tmp_path, "validate", "site.yml", "--output", "json").out)
         assert len(report["errors"]) == errors
         assert [warning["code"] for warning in report["warnings"]] == ["template_not_rendered"]
-
-
-def test_new_project_empties_a_folder_only_on_purpose(tmp_path):
-    preflight(tmp_path, "init")
-    film = tmp_path / "shown/film.mp4"
-    for file in (film, tmp_path / "films/.gitkeep"):
-        file.parent.mkdir()
-        file.touch()
-    playbook = f"tasks:\n  - sync: {{src: films, dest: {film.parent}, delete: true}}\n"
-    (tmp_path / "site.yml").write_text(playbook)
-    result = preflight(tmp_path, "apply", "site.yml", "-t", "all")
-    assert (result.code, film.exists()) == (1, True)
-    fix = re.search(r"--ignore-warning \w+", result.out)[0].split()
-    assert (preflight(tmp_path, "apply", "site.yml", "-t", "all", *fix).code, film.exists()) == (
-        0,
-        False,
-    )

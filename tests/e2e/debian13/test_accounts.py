@@ -59,37 +59,6 @@ def assert_refused(site, machine, task, cause):
 
 @pytest.mark.full_except("sudo")
 @both_sudos
-def test_new_home_for_each_shipped_account_moves_only_its_own_folder(site, machine):
-    entries = [line.split(":") for line in machine.run("cat /etc/passwd").splitlines()]
-    shipped = {entry[0]: entry[5] for entry in entries if entry[0] != "admin"}
-    assert {"root", "sync", "backup", "www-data", "sys", "nobody"} <= shipped.keys()
-    machine.run("install -d -o www-data /var/www")
-    foreign = [
-        home
-        for name, home in shipped.items()
-        if machine.run(f"stat -L -c %U {home} || :") not in ("", name)
-    ]
-    describe = f"stat -c '%n %i %U %a' /root /var/www {' '.join(foreign)}"
-    before = machine.run(describe)
-    busy = {name for name in shipped if machine.run(f"pgrep -U {name} || :")}
-    assert "root" in busy
-
-    task = {"user": {"name": "{{ item }}", "home": "/srv/homes/{{ item }}"}}
-    output = apply(site, {**task, "for_each": sorted(shipped.keys() - busy)})
-    assert "/bin stays where it is" in output
-    for name in busy:
-        assert "runs a service" in apply(site, {**task, "for_each": [name]}, code=1)
-
-    assert machine.run(describe) == before
-    for name, old_home in shipped.items():
-        home = machine.run(f"getent passwd {name}").split(":")[5]
-        assert home == (old_home if name in busy else f"/srv/homes/{name}")
-        assert name in busy or machine.run(f"stat -c %U {home}") == name
-    assert log_in(machine) == "0"
-
-
-@pytest.mark.full_except("sudo")
-@both_sudos
 def test_login_keeps_the_group_that_grants_sudo(site, machine):
     machine.run(SUDO_THROUGH_GROUP)
     leave = admin(groups=["audio"], only_groups=True, shell="/bin/bash")

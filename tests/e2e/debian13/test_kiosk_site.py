@@ -16,27 +16,6 @@ pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEO
 
 ACTION = Path(__file__).parents[3] / "core/preflight/builtin_actions/linux-kiosk"
 SITE = "http://127.0.0.1:28417"
-LOGS = "/home/kiosk/.local/state/preflight"
-PROFILE = "/home/kiosk/.config/chromium/Default"
-# It never changes, and never renews its copy.
-WORKER = b"""
-const fill = async (cache) => (await cache.match("/")) ?? cache.add("/");
-oninstall = (event) => event.waitUntil(caches.open("pages").then(fill));
-onfetch = (event) => event.respondWith(caches.match(event.request).then((copy) => copy ?? fetch(event.request)));
-"""  # noqa: E501
-# Each store keeps the name of the first build that has found it empty. The page reports them by
-# asking for a missing file, which the server logs. As localhost, that server is another site.
-PAGE = """<body>NAME<script type="module">
-localStorage.first ??= "NAME";
-document.cookie ||= "NAME; max-age=9999";
-if (!(await indexedDB.databases()).length) await new Promise((done) => indexedDB.open("NAME").onsuccess = done);
-await caches.open("NAME");
-const source = navigator.serviceWorker.controller ? "worker" : "server";
-await navigator.serviceWorker.register("/sw.js");
-await navigator.serviceWorker.ready;
-const stores = [localStorage.first, (await indexedDB.databases())[0].name, (await caches.keys())[0], document.cookie];
-setInterval(fetch, 500, `/${location.hostname}-NAME-from-${source}-${stores.join("-")}.report`);
-</script>"""  # noqa: E501
 BROTLI = b"\x0b\x01\x80abc\x03"
 
 
@@ -46,38 +25,6 @@ def machine(tmp_path):
         machine.stand_in_for_systemd()
         write_inventory(tmp_path, first=machine)
         yield machine
-
-
-def write_playbook(folder, **inputs):
-    tasks = [{"uses": "preflight/linux-kiosk", "with": {"site_folder": "dist", **inputs}}]
-    (folder / "site.yml").write_text(json.dumps({"become": True, "tasks": tasks}))
-
-
-def build(folder, name):
-    page = PAGE.replace("NAME", name).encode()
-    write_tree(folder / "dist", {"index.html": page, "sw.js": WORKER})
-
-
-def wait_for_reports(machine, *reports):
-    """Wait for pages that are open once the extension has started."""
-    latest = f"grep -E 'starting /|being watched' {LOGS}/browser.log | tail -n 1"
-    machine.wait_for(f"{latest} | grep watched")
-    machine.run(f": >{LOGS}/kiosk-site.log")
-    for report in reports:
-        machine.wait_for(f"grep -F /{report} {LOGS}/kiosk-site.log")
-
-
-def test_only_a_changed_site_loses_its_offline_copy(tmp_path, machine):
-    write_playbook(tmp_path, args=["http://localhost:28417/"])
-    build(tmp_path, "a")
-    run(tmp_path, "preflight apply site.yml")
-    wait_for_reports(machine, "127.0.0.1-a-", "localhost-a-")
-    machine.wait_for(f"grep -r {SITE} '{PROFILE}/Local Storage'")  # Chromium saves with a delay
-    build(tmp_path, "b")
-    run(tmp_path, "preflight apply site.yml")
-    wait_for_reports(machine, "127.0.0.1-b-from-server-a-a-b", "localhost-a-from-worker-a-a-a")
-    machine.run(f"preflight-app stop browser; : >{LOGS}/browser.log; preflight-app start browser")
-    wait_for_reports(machine, "127.0.0.1-b-from-worker-a-a-b")
 
 
 def test_server_knows_unity_and_any_letter_case(tmp_path, machine):

@@ -24,15 +24,3 @@ def test_only_a_large_picture_shrinks_and_after_the_users_filter(player):
     Image.new("P", (161, 91)).save(player.folder / "b.png")
     assert sizes() == {(4096, 100), (161, 91)}
     assert (3000, 50) in sizes("--vf=lavfi=[crop='min(iw,3000)':50]")
-
-
-def test_short_gif_repeats_for_a_pictures_time_unless_args_say_otherwise(player):
-    def rounds(*args):
-        player.start("--image-display-duration=3", *args)
-        player.wait(lambda: "b.png" in player.read("starts"))
-        return [start["name"] for start in player.starts()].index("b.png")
-
-    player.add_film("a.gif", 0.6)
-    Image.new("RGB", (16, 9)).save(player.folder / "b.png")
-    assert rounds() > 1
-    assert rounds("--loop-file=no") <= 1

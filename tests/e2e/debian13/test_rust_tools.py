@@ -29,7 +29,7 @@ SUITES = {
     **{name: [f"{CONTRACT}/test_{name}.py"] for name in MODULES.split()},
     **{f"ssh_{name}": [f"tests/e2e/ssh/test_{name}.py"] for name in OVER_SSH.split()},
     "scripts": ["tests/unit/preflight/targets/posix/ci/test_files.py"],
-    "sudo": ["tests/e2e/ssh/test_become.py::test_files_are_written_and_read_as_the_user"],
+    "sudo": ["tests/e2e/ssh/full/test_become.py::test_files_are_written_and_read_as_the_user"],
     "log": ["tests/e2e/modules/full/test_linux_actions.py::test_log_outlasts_its_launcher"],
 }
 # The stat of uutils 0.0.30 garbles names that are not UTF-8. It also gives whole seconds, so the

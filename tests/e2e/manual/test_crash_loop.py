@@ -1,7 +1,5 @@
 """The manual's health check for a crash loop, with real processes."""
 
-import shutil
-import subprocess
 import sys
 
 import psutil
@@ -22,13 +20,6 @@ def health_of(folder, program, *, code):
     site = Site(folder)
     site.playbook(health=[check | {"retries": 0}])
     return site.run("health", "site.yml", code=code)
-
-
-def test_a_player_that_has_just_restarted_is_unhealthy(tmp_path):
-    program = shutil.copy("/bin/cat", tmp_path / "young-player")
-    with subprocess.Popen([program], stdin=subprocess.PIPE):
-        assert subprocess.check_output(["pgrep", "-x", "young-player"])
-        assert "pgrep ended with exit code 1" in health_of(tmp_path, "young-player", code=1)
 
 
 def test_a_long_running_process_is_healthy(tmp_path):

@@ -1,6 +1,5 @@
 """Run the recipes of the guide "Kernel settings, locale and disks", in namespaces of their own."""
 
-import shutil
 import subprocess
 
 import pytest
@@ -8,13 +7,11 @@ import pytest
 from tests.support.command import environment
 from tests.support.desktop_guide import snippet
 from tests.support.kiosk import ENTER, Kiosk, needs_namespaces
-from tests.support.pages import blocks
 from tests.support.preloaded import PreloadedProcess
 from tests.support.waiting import TIMEOUT_S
 
 pytestmark = needs_namespaces
 
-SYSCTL, LOCALE, MOUNT = blocks("docs/guides/linux-settings.md", "yaml")
 UPDATER = snippet("No Software Updater")
 JOIN = """
 import ctypes, os
@@ -58,20 +55,6 @@ def machine(tmp_path):
     with subprocess.Popen(hold, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
         assert holder.stdout.readline() == b"ready\n"
         yield Machine(kiosk, holder.pid)
-
-
-@pytest.mark.skipif(not shutil.which("sysctl"), reason="sysctl is not installed")
-def test_kernel_settings(machine):
-    machine.run("rm -rf /etc/sysctl.d")
-    machine.preflight(SYSCTL.replace("value: 80", "value: eighty"), "apply", code=1)
-    assert not (machine.kiosk.etc / "sysctl.d").exists()
-
-    machine.converge(SYSCTL)
-    name = "net.ipv4.ip_unprivileged_port_start"
-    assert machine.run(f"sysctl -n {name}") == "80"
-    machine.run(f"sysctl -w {name}=1024")
-    machine.preflight(SYSCTL, "check", "--exit-code", code=4)
-    assert machine.run(f"sysctl -qp /etc/sysctl.d/zz-*; sysctl -n {name}") == "80"
 
 
 def test_updater_recipe_leaves_the_account_its_folders(machine):

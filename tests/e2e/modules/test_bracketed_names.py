@@ -19,30 +19,6 @@ serve(Show)
 """
 
 
-def replacing_folders(tmp_path):
-    """Return a site that removes each folder, and with it an obstacle to the next task."""
-    site, tasks = Site(tmp_path), []
-    for number, name in enumerate(NAMES):
-        folder = site.write(f"{number}/{name}/list/entry", "old").parents[1]
-        tasks += [
-            {"name": f"Clear {number}", "directory": {"path": str(folder), "ensure": "absent"}},
-            {"name": f"List {number}", "file": {"dest": f"{folder}/list", "content": "new"}},
-        ]
-    site.playbook(*tasks)
-    return site
-
-
-def lists(site):
-    return {site.read(f"{number}/{name}/list") for number, name in enumerate(NAMES)}
-
-
-def test_rollout_replaces_the_folder(tmp_path):
-    site = replacing_folders(tmp_path)
-    report = site.apply("--waves", "1", "--soak", "0")
-    assert report.count("a directory, with everything in it") == len(NAMES)
-    assert lists(site) == {"new"}
-
-
 @pytest.mark.parametrize(
     ("old", "new", "reads"), [("door 73737373\n", "door 1\n", False), ("73737373", "1234", True)]
 )

@@ -19,14 +19,3 @@ def test_secret_header_is_sent_but_not_recorded(tmp_path, web):
         for path in tmp_path.rglob("*")
         if path.is_file() and b"open-sesame" in path.read_bytes()
     ]
-
-
-def test_file_copies_from_the_target_and_repairs_drift(tmp_path):
-    site, files = Site(tmp_path), {"small": "a", "large": "b" * 100_000}
-    for name, text in files.items():
-        site.write(name, text)
-    site.playbook(*({"file": {"remote_src": name, "dest": f"out/{name}"}} for name in files))
-    assert "2 changed" in site.apply()
-    site.write("out/large", "drift")
-    assert "1 changed" in site.apply()
-    assert {path.name: path.read_text() for path in (tmp_path / "out").iterdir()} == files

@@ -1,12 +1,8 @@
 """The cost of a loop of ``file_line`` items on one file, in counts instead of times."""
 
-import gc
-
 import pytest
 
 from preflight.events import ItemFinished
-from preflight.modules.file_writes.editor import EditedFile
-from preflight.run.task.check_batching import MAX_BATCH
 from tests.support.builtin_run import run_tasks
 from tests.support.modules import CountedTarget
 
@@ -37,14 +33,6 @@ def loop(path, lines, **params):
     return {"for_each": lines, "file_line": {"path": str(path), "line": "{{ item }}", **params}}
 
 
-async def test_unchanged_loop_downloads_a_large_file_once(hosts):
-    target, single = Downloads(), Downloads()
-    await run_tasks(single, hosts.parent, loop(hosts, ["host0"]))
-    (result,) = await run_tasks(target, hosts.parent, loop(hosts, LARGE.split()[: 3 * MAX_BATCH]))
-    assert (result.status, target.count) == ("ok", 1)
-    assert target.exec_count == single.exec_count + 2  # one for each further batch
-
-
 async def test_loop_does_not_download_what_it_has_written(hosts, monkeypatch):
     monkeypatch.setattr(
         "preflight.modules.file_writes.editor._MAX_SEARCHED_BYTES", 1
@@ -67,17 +55,3 @@ async def test_edit_by_someone_else_between_two_items_is_kept(hosts, monkeypatch
     task = loop(hosts, ["a", "b"], **ONE_BY_ONE)
     await run_tasks(Downloads(), hosts.parent, task, sink=edit_in_place)
     assert hosts.read_text() == LARGE.replace("host0\n", "other\n") + "a\nb\n"
-
-
-async def test_check_keeps_no_version_of_the_file_for_each_item(tmp_path):
-    lines = [f"line{number}" for number in range(5 * MAX_BATCH)]
-    kept = []
-
-    def count_files(event):
-        if isinstance(event, ItemFinished) and event.index == len(lines) - 1:
-            gc.collect()
-            kept.append(sum(type(each) is EditedFile for each in gc.get_objects()))
-
-    task = loop(tmp_path / "new", lines)
-    await run_tasks(Downloads(), tmp_path, task, dry_run=True, sink=count_files)
-    assert kept[0] < 3 * MAX_BATCH

@@ -14,7 +14,6 @@ import pytest
 from tests.support.acl import set_acl
 from tests.support.command import RunningCommand, preflight
 from tests.support.content import FILM, web
-from tests.support.fleet import inventory
 from tests.support.ssh_fixtures import servers
 
 __all__ = ["servers", "web"]
@@ -97,6 +96,7 @@ def expect_replaced(done, file, uid=NOBODY_ID):
     assert (file.read_text().startswith(NEW), file.stat().st_uid) == (True, uid)
 
 
+@pytest.mark.full_except("plugin")
 @pytest.mark.parametrize("writer", WRITERS)
 def test_file_is_taken_from_its_owner_only_in_a_shared_folder(tmp_path, file, writer):
     args = project(tmp_path, writer, file)
@@ -110,18 +110,6 @@ def test_dry_run_predicts_the_refusal(tmp_path, file, writer):
     expect_refused(preflight(tmp_path, "check", *project(tmp_path, writer, file)), file)
 
 
-@pytest.mark.parametrize("writer", ["authorized_key", "plugin", "sync"])
-def test_root_keeps_the_owner(tmp_path, file, writer):
-    args = project(tmp_path, writer, file, user="root")
-    expect_replaced(preflight(tmp_path, "apply", *args), file, OWNER_ID)
-
-
-@pytest.mark.parametrize("writer", ["plugin", "sync"])
-def test_task_replaces_a_file_of_the_account_that_it_becomes(tmp_path, file, writer):
-    os.chown(file, NOBODY_ID, OWNER_ID)
-    expect_replaced(preflight(tmp_path, "apply", *project(tmp_path, writer, file)), file)
-
-
 @pytest.mark.parametrize("writer", ["authorized_key", "plugin"])
 @pytest.mark.parametrize("way", ["task", "project"])
 def test_refusal_can_be_waived(tmp_path, file, writer, way):
@@ -133,32 +121,11 @@ def test_refusal_can_be_waived(tmp_path, file, writer, way):
     expect_replaced(preflight(tmp_path, "apply", *args), file)
 
 
-@pytest.mark.parametrize("writer", ["authorized_key", "plugin", "sync"])
-def test_group_that_cannot_be_kept_gives_the_owner_no_access(tmp_path, file, writer):
-    file.chmod(0o664)
-    args = project(tmp_path, writer, file)
-    expect_refused(preflight(tmp_path, "apply", *args), file)
-    os.chown(file, OWNER_ID, NOBODY_ID)
-    expect_replaced(preflight(tmp_path, "apply", *args), file)
-
-
 @pytest.mark.parametrize("writer", ["plugin", "large file"])
 def test_root_that_may_not_change_owners_is_refused(tmp_path, file, writer):
     args = ["apply", *project(tmp_path, writer, file, user="")]
     with RunningCommand(tmp_path, args, before=WITHOUT_CHOWN) as command:
         expect_refused(command.end(), file)
-
-
-@pytest.mark.parametrize("writer", ["plugin", "sync"])
-def test_login_without_root_is_refused_over_ssh(tmp_path, file, servers, writer):
-    server = servers.isolated()
-    uid = server.home(server.me).stat().st_uid
-    os.chown(file.parent, uid, -1)
-    config = inventory(server, ["a"])
-    args = project(tmp_path, writer, file, config=config, user="")
-    expect_refused(preflight(tmp_path, "apply", *args), file)
-    file.parent.chmod(0o775)
-    expect_replaced(preflight(tmp_path, "apply", *args), file, uid)
 
 
 def give(file, uid, gid, mode):
@@ -176,65 +143,11 @@ def expect_group_kept(done, file, uid=NOBODY_ID, gid=OWNER_ID):
     assert access(file) == (gid, 0o640)
 
 
-@pytest.mark.parametrize("writer", [*WRITERS, "file_line", "file_key", "download", "archive"])
-def test_file_is_not_taken_from_the_group_that_reads_it(tmp_path, file, web, writer):
-    give(file, NOBODY_ID, OWNER_ID, 0o640)
-    params = {"url": web.url} if writer == "download" else None
-    args = project(tmp_path, writer, file, params=params)
-    expect_group_kept(preflight(tmp_path, "apply", *args), file)
-
-
-@pytest.mark.parametrize("writer", ["file", "sync"])
-@pytest.mark.parametrize("folder_group", [NOBODY_ID, OWNER_ID])
-def test_dry_run_predicts_the_loss_of_the_group(tmp_path, file, writer, folder_group):
-    give(file, NOBODY_ID, OWNER_ID, 0o640)
-    os.chown(file.parent, -1, folder_group)
-    expect_group_kept(preflight(tmp_path, "check", *project(tmp_path, writer, file)), file)
-
-
-def test_sync_does_not_take_a_file_of_root_from_its_group(tmp_path, file):
-    give(file, 0, OWNER_ID, 0o640)
-    expect_group_kept(preflight(tmp_path, "apply", *project(tmp_path, "sync", file)), file, 0)
-
-
 def test_local_write_does_not_take_a_file_from_its_group(tmp_path, file):
     give(file, 0, OWNER_ID, 0o640)
     args = ["apply", *project(tmp_path, "plugin", file, user="")]
     with RunningCommand(tmp_path, args, before=WITHOUT_CHOWN) as command:
         expect_group_kept(command.end(), file, 0)
-
-
-@pytest.mark.parametrize("writer", ["file", "sync"])
-@pytest.mark.parametrize(
-    "params",
-    [{"group": OWNER_ID, "mode": "0640"}, {"mode": "0640"}, {"owner": "nobody"}],
-    ids=["group", "mode", "owner"],
-)
-def test_stating_the_present_permissions_does_not_lose_the_group(tmp_path, file, writer, params):
-    give(file, NOBODY_ID, OWNER_ID, 0o640)
-    args = project(tmp_path, writer, file, params=params)
-    expect_group_kept(preflight(tmp_path, "apply", *args), file)
-
-
-@pytest.mark.parametrize("writer", ["file", "sync"])
-@pytest.mark.parametrize(
-    ("params", "mode"),
-    [({"mode": "0644"}, 0o644), ({"group": NOBODY_ID}, 0o640), ({"mode": "0600"}, 0o600)],
-    ids=["public", "group", "private"],
-)
-def test_task_that_states_the_permissions_replaces_the_file(tmp_path, file, writer, params, mode):
-    give(file, NOBODY_ID, OWNER_ID, 0o640)
-    args = project(tmp_path, writer, file, params=params)
-    expect_replaced(preflight(tmp_path, "apply", *args), file)
-    assert access(file) == (NOBODY_ID, mode)
-
-
-@pytest.mark.parametrize("writer", ["file", "sync"])
-def test_setgid_folder_keeps_the_group(tmp_path, file, writer):
-    give(file, NOBODY_ID, OWNER_ID, 0o640)
-    give(file.parent, NOBODY_ID, OWNER_ID, 0o2755)
-    expect_replaced(preflight(tmp_path, "apply", *project(tmp_path, writer, file)), file)
-    assert access(file) == (OWNER_ID, 0o640)
 
 
 @pytest.mark.parametrize("writer", ["plugin", "sync"])
@@ -246,20 +159,6 @@ def test_group_of_root_matters_only_with_an_acl(tmp_path, file, writer):
     give(file, NOBODY_ID, 0, 0o600)
     set_acl(file)
     expect_group_kept(preflight(tmp_path, "apply", *args), file, gid=0)
-
-
-@pytest.mark.parametrize("writer", ["file", "plugin", "sync"])
-def test_group_gives_no_access_to_an_owner_who_is_not_in_it(tmp_path, file, writer):
-    give(file, DAEMON_ID, NOBODY_ID, 0o640)
-    file.parent.chmod(0o775)
-    expect_refused(preflight(tmp_path, "apply", *project(tmp_path, writer, file)), file, DAEMON_ID)
-
-
-def test_download_gives_the_stated_group_the_rights_of_the_old_one(tmp_path, file, web):
-    give(file, NOBODY_ID, OWNER_ID, 0o640)
-    args = project(tmp_path, "download", file, params={"url": web.url, "group": NOBODY_ID})
-    assert preflight(tmp_path, "apply", *args).code == 0
-    assert (file.read_bytes() == FILM, access(file)) == (True, (NOBODY_ID, 0o640))
 
 
 @pytest.mark.parametrize("command", ["check", "apply"])

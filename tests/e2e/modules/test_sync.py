@@ -18,36 +18,6 @@ def project(tmp_path):
     return write_tree(tmp_path, {"preflight.yml": b"{}", "site.yml": playbook.encode(), **files})
 
 
-def test_review_binds_content_and_every_deletion(project):
-    out = write_tree(project / "out", {f"{n:03}": b"" for n in range(210)})
-    assert preflight(project, "check", "site.yml", "--save", "review").code == 0
-    apply = ("apply", "--reviewed", "review", "--checksum", "--bandwidth-limit", "8Mbit")
-    (out / "209").rename(out / "unseen")
-    assert "changed since the review" in preflight(project, *apply).out
-    (out / "unseen").rename(out / "209")
-    write_tree(project, {"films/a": b"X"})
-    assert "changed since the review" in preflight(project, *apply).out
-    assert len(read_tree(out)) == 210
-    write_tree(project, {"films/a": b"1"})
-    assert preflight(project, *apply).code == 0
-    assert read_tree(out) == {"a": b"1", "void": None}
-
-
-def test_review_that_could_not_check_the_folder_approves_only_the_deletions_it_lists(project):
-    out = write_tree(project / "out", {"mine": b"1"})
-    fetch = {"sync": {"src": "films", "dest": f"{project}/cache", "exclude": ["*.psd"]}}
-    mirror = {"sync": {"remote_src": f"{project}/cache", "dest": str(out), "delete": True}}
-    (project / "site.yml").write_text(json.dumps({"tasks": [fetch, mirror]}))
-    shown = preflight(project, "check", "site.yml", "--save", "review").out
-    assert f"may delete\n    -{out}/mine" in shown
-    write_tree(out, {"unseen": b"2"})
-    assert preflight(project, "apply", "--reviewed", "review").code == 3
-    assert read_tree(out).keys() == {"mine", "unseen"}
-    (out / "unseen").unlink()
-    assert preflight(project, "apply", "--reviewed", "review").code == 0
-    assert read_tree(out).keys() == {"a", "void"}
-
-
 def test_bundle_carries_the_folder_without_excluded_files(project):
     staged = preflight(project, "stage", "site.yml")
     assert staged.code == 0, staged

@@ -27,15 +27,6 @@ def modes(folder):
     return [(folder / name).stat().st_mode & 0o777 for name in names]
 
 
-@pytest.mark.parametrize(("module", "src"), [("sync", "app"), ("archive", "app.tar")])
-def test_new_key_is_private_and_reported(site, tmp_path, module, src):
-    site.playbook({module: {"src": src, "dest": f"{tmp_path}/copy"}})
-    assert "0600" in site.run("check", "site.yml", "-v", "--save", "review.json")
-    report = " ".join(site.run("apply", "--reviewed", "review.json", "-v").split())
-    assert "only their owner can read: dummy.key" in report
-    assert modes(tmp_path / "copy") == [0o600, 0o644, 0o644]
-
-
 def test_mode_decides_about_a_key(site, tmp_path):
     site.playbook({"sync": {"src": "app", "dest": f"{tmp_path}/copy", "mode": "0640"}})
     site.apply()

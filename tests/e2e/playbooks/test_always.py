@@ -18,22 +18,6 @@ def log(name, then="true", **keys):
     return {**sh(f"printf '{name} ' >>log; {then}"), "name": name, **keys}
 
 
-def test_runs_after_a_failure_and_again_in_the_retry(site, tmp_path):
-    site.playbook(
-        log("first"),
-        log("stop"),
-        log("update", "[ -e fixed ]"),
-        log("start", always=True, depends_on=["stop", "update"]),
-        log("unwanted", always=True, when=False),
-        log("last"),
-    )
-    site.apply(code=1)
-    assert site.read("log") == "first stop update start "
-    (tmp_path / "fixed").touch()
-    site.run("retry")
-    assert site.read("log") == "first stop update start stop update start last "
-
-
 def test_in_an_action_it_runs_only_if_the_action_has_begun(site, tmp_path):
     action = tmp_path / "actions" / "work" / "action.yml"
     action.parent.mkdir(parents=True)

@@ -5,7 +5,6 @@ from pathlib import Path
 import pytest
 
 from tests.support.command import preflight
-from tests.support.site import Site
 
 WINDOWS = "{name: pc, address: 127.0.0.1, username: admin, platform: {os: windows, arch: amd64}}"
 ACTIONS = "uses: github.com/bluecadet/preflight/internal/stdlib/actions/preflight"
@@ -47,13 +46,6 @@ def test_reboot_that_may_mean_a_delay_warns(tmp_path: Path, params: str, warns: 
     assert (code, WARNING in output) == (0, warns), output
 
 
-@pytest.mark.parametrize("module", ["winget_package", "choco_package"])
-def test_package_ids_conflict_in_any_case(tmp_path: Path, module: str) -> None:
-    packages = "[{id: Git.Git, version: '1'}, {id: git.git, version: '2'}]"
-    code, output = validate(tmp_path, f"{module}: {{packages: {packages}}}")
-    assert (code, "both set the 'version' of git.git" in output) == (0, True), output
-
-
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
@@ -74,9 +66,3 @@ def test_list_input(tmp_path: Path, given: str, expected: str) -> None:
     (tmp_path / "site.yml").write_text(f"tasks: [{{uses: playlist, with: {{videos: {given}}}}}]\n")
     result = preflight(tmp_path, "apply", "site.yml")
     assert expected in (result.err if result.code else (tmp_path / "out").read_text())
-
-
-def test_windows_action_for_a_linux_host_is_reported_once(tmp_path):
-    site = Site(tmp_path)
-    site.playbook({"uses": "preflight/windows-quiet-mode"}, {"registry": {"path": "HKLM:\\A"}})
-    assert site.run("validate", "site.yml", code=2).count("cannot run on") == 2

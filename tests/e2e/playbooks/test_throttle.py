@@ -14,17 +14,6 @@ def site(tmp_path):
     return site
 
 
-def test_targets_take_turns_even_after_a_failure(site, processes):
-    alone = sh("printf '(' >>log; sleep .1; printf ')' >>log; [ {{ target.name }} != a ]")
-    together = sh("touch {{ target.name }}; until [ -e b -a -e c ]; do sleep .02; done")
-    site.playbook(
-        {**alone, "throttle": 1, "barrier": True},
-        {**together, "throttle": 2, "background": True},
-    )
-    site.apply("--processes", processes, code=1)
-    assert (site.read("log"), site.read("b"), site.read("c")) == ("()()()", "", "")
-
-
 def test_fail_fast_cancels_the_waiting_targets(site, processes):
     site.playbook({**sh("printf x >>log; false"), "throttle": 1, "barrier": True})
     site.apply("--processes", processes, "--fail-fast", code=1)

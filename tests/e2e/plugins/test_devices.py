@@ -1,28 +1,13 @@
 """Targets with ``transport: none``."""
 
-import signal
-
-from tests.support.command import PLUGINS, RunningCommand, preflight
+from tests.support.command import PLUGINS, preflight
 from tests.support.fleet import shell, write_project
 from tests.support.projector import projector
-
-ON = {"name": "On", "module": "pjlink", "params": {"power": "on", "input": "digital1"}}
 
 
 def project(folder, port, *tasks):
     host = {"name": "dome", "address": "127.0.0.1", "port": port, "transport": "none"}
     return write_project(folder, {"inventory": {"hosts": [host]}}, *tasks)
-
-
-def test_cancel_ends_the_wait_for_a_projector(tmp_path):
-    with (
-        projector(delay=10**9) as server,
-        RunningCommand(tmp_path, project(tmp_path, server.port, ON), events=True) as command,
-    ):
-        command.wait_for("task_output")
-        command.send(signal.SIGINT)
-        assert command.finish() == 130
-    assert command.wait_for("cancel_finished")["outcome"] == "answered"
 
 
 def test_nothing_meant_for_a_device_runs_on_the_controller(tmp_path):

@@ -85,42 +85,6 @@ def setting(path, item, **keys):
     return {"module": "probe", "params": {"path": str(path), "item": item}, **keys}
 
 
-def test_reviewed_loop_ends_with_its_last_item_and_registers_the_latest_check(tmp_path):
-    items = [["a", 0, ""], ["a", 1, ""]]
-    show = {"debug": {"msg": "{{ outlet.results[1].data | tojson }}"}}
-    project(
-        tmp_path, setting(tmp_path / "f", "{{ item }}", for_each=items, register="outlet"), show
-    )
-    checked = run(tmp_path, "check", "-t", "loop", "--save", "review")
-    assert events(checked, "item_finished")[1]["message"] == "unless an earlier item changes that"
-    applied = preflight(tmp_path, "apply", "--reviewed", "review", "--output", "json")
-    assert json.loads((tmp_path / "f").read_text()) == {"a": 1, "b": 0, "log": "aa"}, applied
-    assert json.loads(events(applied, "task_finished")[1]["message"]) == {"was 0": True}
-
-
-@pytest.mark.parametrize(("needs_change", "calls"), [(False, 1), (True, 3)])
-def test_calls_do_not_grow_with_the_items(tmp_path, needs_change, calls):
-    (tmp_path / "preflight.yml").write_text("{}")
-    write(tmp_path, probe(f"CheckResult({needs_change})", for_each=list(range(50)), retries=2))
-    assert uses(run(tmp_path), "batch") == calls
-
-
-def test_overrides_fit_typed_params_and_config(tmp_path):
-    (tmp_path / "preflight.yml").write_text("{}")
-    schema = {"properties": {"n": {"type": "integer", "maximum": 50}, "on": {"type": "boolean"}}}
-    task = probe("CheckResult(args['n'] == 33 and ctx.config['on'] is False)")
-    task["params"]["n"] = "{{ n }}"
-    write(
-        tmp_path,
-        *(task, {**task, "for_each": [1, 2]}),
-        declarations=f"params_schema = config_schema = {schema}",
-        plugins={"probe": {"config": {"on": "{{ power }}"}}},
-    )
-    outcome = run(tmp_path, "apply", "-e", "n=33", "-e", "power=false")
-    assert [end["status"] for end in events(outcome, "task_finished")] == ["changed"] * 2
-    assert "maximum of 50" in run(tmp_path, "apply", "-e", "n=51", "-e", "power=false").out
-
-
 def note_changed_items(**keys):
     changed = "".join(f"{{{{ 'x' if r.results[{n}].changed else '-' }}}}" for n in range(3))
     return {"name": "Note", "debug": {"msg": changed}, **keys}
@@ -139,18 +103,6 @@ def test_retry_registers_the_items_that_the_failed_run_changed(tmp_path, is_edit
     retried = preflight(tmp_path, "retry", "--output", "json")
     assert events(retried, "task_finished")[-1]["message"] == ("---" if is_edited else "x--")
     assert ("no work is left undone" in retried.out) == is_edited
-
-
-def test_own_apply_batch_gets_its_items_together_and_registers_their_results(tmp_path):
-    (tmp_path / "preflight.yml").write_text("{}")
-    own = """def apply_batch(self, ctx, items, handle, report):
-        for item in items:
-            report(item, ApplyResult(data={"among": [each.index for each in items]}))"""
-    check = "CheckResult({{ item }} != 1, data={'among': []})"
-    loop = probe(check, for_each=[0, 1, 2], register="r", retries=1)
-    write(tmp_path, loop, {"debug": {"msg": "{{ r.results[2].data | tojson }}"}}, declarations=own)
-    outcome = run(tmp_path)
-    assert json.loads(events(outcome, "task_finished")[1]["message"]) == {"among": [0, 2]}
 
 
 @pytest.mark.parametrize(
@@ -206,29 +158,3 @@ def test_cached_schema_is_refreshed_before_it_refuses(tmp_path):
     assert "is not one of ['Lobby']" in str(preflight(tmp_path, "validate", "site.yml"))
     rooms.write_text("101")
     assert events(run(tmp_path), "task_finished")[0]["status"] == "changed"
-
-
-def test_exception_waits_only_for_a_change_that_may_cure_it(tmp_path):
-    (tmp_path / "preflight.yml").write_text("{}")
-    for name in ("pending", "other"):
-        (tmp_path / name).write_text("broken")
-    statuses = {
-        "args['typo']": "failed",
-        f"int(handle.get_file('{tmp_path}/other'))": "failed",
-        "[handle.run_command('false'), typo]": "failed",
-        f"int(handle.get_file('{tmp_path}/pending'))": "ignored",
-        f"int(handle.get_optional_file('{tmp_path}/missing'))": "ignored",
-        "int(handle.run_command('false').stdout)": "ignored",
-        "CheckResult(False, error='not installed')": "ignored",
-    }
-    pending = probe(f"CheckResult(True, changes=[Change('{tmp_path}/pending', 'broken', '1')])")
-    write(tmp_path, pending, probe("{{ item }}", for_each=list(statuses)))
-    ends = events(run(tmp_path, "check"), "item_finished")
-    assert [end["status"] for end in ends] == list(statuses.values())
-
-
-def test_failure_after_long_output_quotes_its_last_line(tmp_path):
-    (tmp_path / "preflight.yml").write_text("{}")
-    script = "seq -f %0999g 1200; echo no space left; exit 3"
-    write(tmp_path, probe(f"handle.run_command('{script}', stream=True, check=True)"))
-    assert events(run(tmp_path), "task_finished")[0]["error"].startswith("no space left (")

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-import json
-import subprocess
 import sys
-import sysconfig
 from pathlib import Path
 
 import pytest
@@ -15,8 +12,7 @@ from preflight.plugins.launch import plugin_environment
 from preflight.plugins.verify.conversation import ConformanceError
 from preflight.plugins.verify.kit import Kit, Subject
 from preflight.plugins.verify.scenarios import SCENARIOS
-from tests.support.command import environment, preflight
-from tests.support.preloaded import HEADLESS
+from tests.support.command import preflight
 from tests.support.wheels import write_plugin
 
 NOTE = """\
@@ -60,16 +56,6 @@ def kit_after(path: Path, *ids: str, **given: dict[str, object]) -> Kit:
     return kit
 
 
-def test_run_changes_something_only_with_apply(note: Path, tmp_path: Path) -> None:
-    params = json.dumps({"apply": f"handle.put_file('{tmp_path}/made', b'')"})
-    checked = preflight(tmp_path, *RUN, "--params", params, "-e", "token=abc")
-    assert (checked.code, "token abc" in checked.out) == (0, True), checked
-    assert not (tmp_path / "made").exists()
-    by_path = [str(note) if argument == "note" else argument for argument in RUN]
-    assert preflight(tmp_path, *by_path, "--params", params, "-e", "token=t", "--apply").code == 0
-    assert (tmp_path / "made").exists()
-
-
 def test_run_gives_sudo_the_password_of_the_secret_variable(note: Path, tmp_path: Path) -> None:
     note.write_text(NOTE.replace("class Note:", "class Note:\n    supports_become = True"))
     options = "-e", "token=t", "--become", "--secret-var", "become_password=hunter2"
@@ -105,38 +91,6 @@ def test_replay_names_the_masked_secret(note: Path, tmp_path: Path) -> None:
     assert traced.code == 0
     replayed = preflight(tmp_path, "plugin", "replay", "wire", "--plugin", "note")
     assert (replayed.code, "line 4 holds a masked secret" in replayed.out) == (1, True), replayed
-
-
-def test_scaffold_test_runs_on_a_python_without_the_sdk(tmp_path: Path) -> None:
-    assert preflight(tmp_path, "plugin", "new", "one").code == 0
-    # Without `site`, this Python has pytest but not the editable installation of preflight.
-    program = (
-        f"import sys, importlib.util; sys.path.append({sysconfig.get_path('purelib')!r})\n"
-        "assert not importlib.util.find_spec('preflight_sdk')\n"
-        "import pytest; sys.exit(pytest.main(['-q', 'plugins']))"
-    )
-    env = environment(tmp_path, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", PATH=str(Path(HEADLESS).parent))
-    argv = [sys.executable, "-S", "-c", program]
-    tested = subprocess.run(argv, cwd=tmp_path, env=env, capture_output=True, text=True)
-    assert tested.returncode == 0, tested.stdout + tested.stderr
-
-
-def test_barrier_stops_only_the_plugins_that_are_done(tmp_path: Path) -> None:
-    (tmp_path / "preflight.yml").write_text("{}\n")
-    for name in ("done", "again"):
-        write_plugin(tmp_path / "plugins", name, "''")
-    tasks = [{"module": "done"}, {"module": "again"}, {"module": "again", "barrier": True}]
-    (tmp_path / "site.yml").write_text(json.dumps({"tasks": tasks}))
-    outcome = preflight(tmp_path, "apply", "site.yml", "--output", "json")
-    steps = [
-        f"{event['type']} {event.get('plugin', '')}".strip()
-        for event in map(json.loads, outcome.out.splitlines())
-        if event["type"] in ("plugin_spawned", "plugin_stopped", "task_finished")
-    ]
-    assert steps == [
-        *("plugin_spawned done", "task_finished", "plugin_spawned again", "task_finished"),
-        *("plugin_stopped done", "task_finished", "plugin_stopped again"),
-    ]
 
 
 def test_errors_of_run_do_not_name_its_generated_playbook(note: Path, tmp_path: Path) -> None:

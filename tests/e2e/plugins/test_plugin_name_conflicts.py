@@ -5,8 +5,6 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-import pytest
-
 from tests.support.command import PLUGINS, preflight
 
 TASK = "tasks: [{{module: {0}, params: {{path: '{1}/made', content: new}}}}]\n"
@@ -25,16 +23,6 @@ def write_marker_plugin(folder: Path, name: str) -> None:
         ignore=shutil.ignore_patterns("__pycache__"),
     )
     (folder / "p.yml").write_text(TASK.format(name, folder))
-
-
-@pytest.mark.parametrize("name", ["download", "file_line", "package"])
-def test_plugin_overrides_a_newer_builtin(tmp_path: Path, name: str) -> None:
-    write_marker_plugin(tmp_path, name)
-    assert preflight(tmp_path, "plugin", "list", "--plugin-dir-only").code == 0
-    assert preflight(tmp_path, "validate", "p.yml").code == 0
-    completed = preflight(tmp_path, "apply", "p.yml")
-    assert completed.code == 0, completed
-    assert (tmp_path / "made").read_text() == "new"
 
 
 def test_shorthand_key_of_an_overridden_builtin(tmp_path: Path) -> None:

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import os
-import shutil
-import signal
 import subprocess
 from contextlib import suppress
 from pathlib import Path
@@ -14,39 +11,15 @@ from xml.etree import ElementTree
 
 import pytest
 
-from preflight.control import Stopped
 from preflight.plugins.verify.report import incomplete_reason
 from preflight.plugins.verify.requirements import REQUIREMENTS
 from preflight.plugins.verify.runner import Verdict
 from preflight.plugins.verify.scenarios import SCENARIOS
-from tests.support.command import HEADLESS, PLUGINS, environment, gone, preflight
-from tests.support.faulty_plugin import SHEBANG, Schema, write_faulty_plugin
+from tests.support.command import HEADLESS, PLUGINS, environment, preflight
+from tests.support.faulty_plugin import SHEBANG, write_faulty_plugin
 from tests.support.locking_plugin import write_locking_plugin
-from tests.support.plugin_harness import PluginHarness, plugin_at
 from tests.support.preloaded import PreloadedProcess
-from tests.support.processes import sleepers, unique_duration
-from tests.support.waiting import TIMEOUT_S, eventually, wait_until
-
-
-@pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
-async def test_node_example_can_clean_up_after_a_cancel(tmp_path: Path) -> None:
-    page = (PLUGINS.parent / "docs/plugins/protocol.md").read_text("utf-8")
-    apply = """async function apply({work, note}, call) {
-      try { await call.request('run_command', {script: `sleep ${work}`}); }
-      finally { await call.request('put_file', {path: note, data: ''}); }
-    }"""
-    path = tmp_path / "preflight-plugin-browser_policy"
-    path.write_text(page.partition("```js\n")[2].partition("```")[0] + apply, "utf-8")
-    path.chmod(0o755)
-    work, note = unique_duration(), tmp_path / "note"
-    async with (harness := PluginHarness(cancel_grace=60)).open():
-        call = asyncio.ensure_future(harness.apply(plugin_at(path), "t", work=work, note=str(note)))
-        await eventually(lambda: sleepers(work))
-        harness.control.cancel("box/t", "operator")
-        with pytest.raises(Stopped):
-            await call
-    assert note.exists()
-
+from tests.support.waiting import TIMEOUT_S
 
 FORKS = f"""
 import sys
@@ -70,30 +43,6 @@ def verify(folder: Path, path: Path, *arguments: str) -> subprocess.CompletedPro
         out, err = process.communicate(timeout=150)
         code = process.wait(TIMEOUT_S)
     return subprocess.CompletedProcess(command, code, out.decode(), err.decode())
-
-
-@pytest.mark.full_for("None-specify --params")
-@pytest.mark.parametrize(
-    ("schema", "reason"),
-    [
-        (None, "specify --params"),
-        ({"required": ["a"], "properties": {"a": {"pattern": "^%%$"}}}, "specify --params"),
-        (
-            {"type": "object"},
-            "check failed: folder is needed, with params generated from its schema, {}: specify",
-        ),
-    ],
-)
-def test_untested_effect_is_reported_and_fails_with_strict(
-    schema: Schema, reason: str, tmp_path: Path
-) -> None:
-    path = write_faulty_plugin(tmp_path, schema=schema)
-    strict = verify(tmp_path, path, "--strict")
-    assert strict.returncode == 1
-    assert f"; its effect on the target was not tested: {reason}" in strict.stdout.splitlines()[-1]
-    if schema is None:  # only once, since each run takes seconds
-        completed = verify(tmp_path, path)
-        assert (completed.returncode, completed.stdout) == (0, strict.stdout)
 
 
 def test_quotes_stderr_and_groups_skipped_requirements(tmp_path: Path) -> None:
@@ -189,28 +138,6 @@ def test_terminal_shows_progress_and_failures_immediately(tmp_path: Path) -> Non
     last = f"{len(SCENARIOS)} of {len(SCENARIOS)} tested"
     assert reported.endswith(f"\r{last}\r{' ' * len(last)}\r")
     assert completed.stdout.startswith(b"FAILED handshake")
-
-
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_signal_stops_verify_and_the_plugin(number: signal.Signals, tmp_path: Path) -> None:
-    path = tmp_path / "preflight-plugin-demo"
-    path.write_text("#!/bin/sh\necho $$ >pid.new && mv pid.new pid\nexec sleep 300\n")
-    path.chmod(0o755)
-    pid_file = tmp_path / "pid"
-    with subprocess.Popen(
-        [HEADLESS, "plugin", "verify", str(path)],
-        cwd=tmp_path,
-        env=environment(tmp_path),
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.DEVNULL,
-    ) as command:
-        try:
-            wait_until(pid_file.is_file)
-            command.send_signal(number)
-            assert command.wait(TIMEOUT_S) == 130
-            wait_until(lambda: gone([int(pid_file.read_text())]))
-        finally:
-            command.kill()
 
 
 def test_real_target_gets_secrets_and_the_report_hides_them(tmp_path: Path) -> None:

@@ -13,23 +13,6 @@ from preflight_tui.views.wire import wire_text
 from tests.support.command import preflight
 from tests.support.like_go import write_go_style_plugin
 
-PLUGIN = "plugins/preflight-plugin-probe"
-
-
-def verify(folder):
-    params = json.dumps({"path": "/srv/a", "text": "x"})
-    outcome = preflight(folder, "plugin", "verify", PLUGIN, "--params", params, "--output", "json")
-    report = json.loads(outcome.out)
-    failed = [each["id"] for each in report["requirements"] if each["status"] == "failed"]
-    return report, failed
-
-
-def test_verify_tests_as_much_as_with_version_2(tmp_path):
-    write_go_style_plugin(tmp_path / "plugins", version=3)
-    report, failed = verify(tmp_path)
-    assert (report["passed"], failed) == (35, [])
-    assert report["requirements"][0]["seen"] == "tested with version 3 of the protocol"
-
 
 def test_the_console_shows_the_retry_as_no_failure(tmp_path):
     write_go_style_plugin(tmp_path / "plugins", version=3)

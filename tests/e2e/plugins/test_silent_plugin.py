@@ -1,7 +1,5 @@
 """A plugin that stops answering shows the end of its stderr, without secrets."""
 
-import json
-
 import pytest
 
 from tests.support.site import Site
@@ -41,10 +39,3 @@ def test_timeout_of_a_task_quotes_stderr(site):
     assert "exceeded its timeout of 6 s; stderr:" in output
     assert "ValueError: bad ******" in output
     assert "zebra" not in output
-
-
-def test_verify_masks_stderr_before_it_cuts_it(site):
-    output = site.run("plugin", "verify", "mute", "--params", json.dumps(PARAMS), "--local", code=1)
-    assert "ValueError: bad ******" in output
-    assert "zebra" not in output
-    assert "--answers" not in output

@@ -49,24 +49,6 @@ def run(folder: Path, params: object, *arguments: str) -> tuple[int, str]:
     return completed.returncode, completed.stdout + completed.stderr
 
 
-def test_strict_fails_until_the_printed_line_is_an_answer(tmp_path: Path) -> None:
-    code, report = run(tmp_path, {"marks": True}, "--strict")
-    assert code == 1
-    assert """not tested: no answer for 'player "status"'""" in report
-    assert "Only a run from the same checkout" in report
-    (line,) = [line for line in report.splitlines() if line.startswith("- ")]
-    answers = line.replace('"stdout": ""', '"stdout": "running"') + "\n- {match: reload}\n"
-    (tmp_path / "answers.yml").write_text(answers)
-    code, report = run(tmp_path, {"marks": True}, "--strict", "--answers", "answers.yml")
-    assert code == 0, report
-
-
-def test_listed_script_does_not_show_a_secret_param(tmp_path: Path) -> None:
-    _, report = run(tmp_path, {"login": "open-sesame"})
-    assert '{"match": "player login --password ",' in report
-    assert "open-sesame" not in report
-
-
 def test_lost_reload_fails_with_strict(tmp_path: Path) -> None:
     answers = json.dumps([STATUS, {"match": "reload"}])
     code, report = run(tmp_path, {}, "--strict", "--answers", answers)

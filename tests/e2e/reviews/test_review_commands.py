@@ -8,7 +8,6 @@ from tests.support.command import environment as in_folder
 from tests.support.command import preflight as run_command
 from tests.support.command import preflight as run_preflight
 from tests.support.disk import full_disk
-from tests.support.probe_plugin import probe, write
 
 
 @pytest.fixture
@@ -21,60 +20,11 @@ def preflight(tmp_path):
     return partial(run_preflight, tmp_path)
 
 
-def test_drift_since_the_check_is_preserved_and_reported(preflight, tmp_path):
-    assert preflight("check", "site.yml", "--save", "seen.json")[0] == 0
-    (tmp_path / "a").write_text("somebody was here")
-    code, out, _ = preflight("apply", "--reviewed", "seen.json")
-    assert code == 3
-    assert "not-as-reviewed" in out
-    assert (tmp_path / "a").read_text() == "somebody was here"
-    (tmp_path / "a").unlink()
-    assert preflight("apply", "--reviewed", "seen.json")[0] == 0
-    assert (tmp_path / "a").read_text() == "hi"
-
-
-def test_retry_is_refused_until_the_target_matches_the_review(preflight, tmp_path):
-    text = (tmp_path / "site.yml").read_text()
-    text += (
-        f"  - {{name: After, depends_on: [Words], shell: {{cmd: touch, args: [{tmp_path}/b]}}}}\n"
-    )
-    (tmp_path / "site.yml").write_text(text)
-    assert preflight("check", "site.yml", "--save", "seen.json")[0] == 0
-    (tmp_path / "a").write_text("somebody was here")
-    assert preflight("apply", "--reviewed", "seen.json")[0] == 3
-    for _ in range(2):
-        code, output, *_ = preflight("retry")
-        assert code == 3
-        assert "check and review it again" in output
-        assert not (tmp_path / "b").exists()
-    (tmp_path / "a").unlink()
-    assert preflight("retry")[0] == 0
-    assert (tmp_path / "a").read_text() == "hi"
-    assert (tmp_path / "b").exists()
-
-
 def test_markdown_output_is_alone_on_stdout(preflight, tmp_path):
     code, out, _ = preflight("check", "site.yml", "--output", "markdown")
     assert code == 0
     totals = "1 change to make: 1 machine would change. Nothing was changed."
     assert out.startswith(f"## site\n\n{totals}\n\n**Words** on localhost\n\n```diff\n")
-
-
-@pytest.mark.parametrize(
-    ("args", "message"),
-    [
-        (["apply"], "required: PLAYBOOK"),
-        (["apply", "--reviewed", "none.json"], "No such file"),
-        (["apply", "--reviewed", "site.yml"], "not a review file from check --save"),
-        (["apply", "site.yml", "--reviewed", "x"], "takes the playbook, targets"),
-        (["apply", "--bundle", "b.zip", "--reviewed", "x"], "omit --bundle"),
-        (["apply", "--reviewed", "x", "-t", "p1"], "--waves NAME,rest"),
-    ],
-)
-def test_invalid_arguments_are_reported(preflight, args, message):
-    code, _, err = preflight(*args)
-    assert code == 2
-    assert message in err
 
 
 def test_review_in_place_of_a_playbook_gets_one_hint(preflight):
@@ -107,16 +57,3 @@ def test_check_fails_if_the_review_cannot_be_saved(preflight, tmp_path):
     assert done.code == 1
     assert "--save new.json: File too large: nothing was saved\n" in done.out
     assert not (tmp_path / "new.json").exists()
-
-
-@pytest.mark.parametrize(
-    "flags", ["--exit-code", "--quiet", "--output=markdown", "--output=junit", "--output=json"]
-)
-def test_report_ends_with_the_failure_to_save(preflight, tmp_path, flags):
-    (folder := tmp_path / "reviews").mkdir()
-    write(tmp_path, probe(f"__import__('os').rmdir('{folder}') or CheckResult(True)"))
-    code, out, _ = preflight("check", "site.yml", "--save", "reviews/new.json", flags)
-    assert code == 1
-    assert "nothing was saved" in "".join(out.splitlines()[-5:])
-    assert "--reviewed" not in out
-    assert "exit 0" not in out

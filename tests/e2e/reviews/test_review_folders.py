@@ -18,11 +18,6 @@ def site(tmp_path, request):
     return site
 
 
-def test_unchanged_playbook_applies(site):
-    site.run("apply", "--reviewed", "seen.json")
-    assert site.read("out/bin/run") == "new"
-
-
 def test_file_that_appeared_in_the_folder_is_not_replaced(site):
     site.write("out/bin/run", "mine")
     site.run("apply", "--reviewed", "seen.json", code=3)

@@ -16,12 +16,5 @@ def site(tmp_path):
     return site
 
 
-@pytest.mark.parametrize("flags", [[], ["-v"]])
-def test_item_is_counted_and_summarised_as_waiting(site, flags):
-    progress, _, summary = site.run("check", "site.yml", *flags).partition("~ Hosts")
-    assert "1 would change, 1 waiting" in progress
-    assert WAITS in summary
-
-
 def test_markdown_report_mentions_the_item(site):
     assert WAITS in site.run("check", "site.yml", "--output", "markdown")

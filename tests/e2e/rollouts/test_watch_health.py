@@ -62,23 +62,6 @@ def conditions(site):
     return [each["condition"] for each in json.loads(site.run("status", "--output", "json"))]
 
 
-@pytest.mark.parametrize("fault", BAD_TASKS)
-def test_health_is_judged_if_a_task_cannot_be_planned(site, fault):
-    playbook(site, BAD_TASKS[fault])
-    playbook(site, BAD_TASKS[fault], health=[], name="base.yml")
-    touch(site, "dark-a")
-    assert one_pass(site) == ["unhealthy", "check_failed", "check_failed"]
-    assert conditions(site) == ["unhealthy", "healthy", "healthy"]
-
-
-def test_an_ordinary_pass_logs_in_and_judges_once(site):
-    playbook(site, sh("true"))
-    one_pass(site, code=0)
-    (record,) = site.folder.glob(".preflight/runs/*/events.ndjson")
-    types = [json.loads(line)["type"] for line in record.read_text().splitlines()]
-    assert types.count("target_ready") == types.count("health_checked") == 3
-
-
 @pytest.mark.full_for("hangs")
 @pytest.mark.parametrize("fault", ["invalid", "unplanned", "hangs"])
 def test_health_that_a_pass_could_not_judge_is_unknown_everywhere(site, fault):

@@ -1,7 +1,5 @@
 """Nobody is locked out of a secret, or left in, without a word."""
 
-import asyncio
-
 import pytest
 
 from preflight import new_machine
@@ -10,7 +8,7 @@ from preflight.secrets.store import SecretStore
 from preflight.validation.secrets import recipient_mismatches
 from preflight.watch.watcher import Watcher, WatchRequest
 from tests.support.command import preflight
-from tests.support.secret_project import decrypt, encrypt, make_key, make_project, ssh_key
+from tests.support.secret_project import encrypt, make_key, make_project, ssh_key
 
 ENCRYPT = ("secret", "encrypt", "db", "--from-stdin")
 
@@ -51,22 +49,6 @@ def test_missing_key_warns_and_a_locked_one_is_not_tried(tmp_path):
     assert SecretStore(tmp_path, pytest.fail, "").lockout_warning("db", "locked") == ""
 
 
-@pytest.mark.parametrize("writer", ["encrypt", "edit", "rekey"])
-def test_replaced_recipient_asks_for_a_rekey(tmp_path, writer):
-    make_project(tmp_path, {"db": "x"})
-    lost, new = make_key(tmp_path, "lost"), make_key(tmp_path, "new")
-    store(tmp_path).add("db", b"x", recipients=[lost])
-    if writer == "edit":
-        store(tmp_path).change("db", b"x", b"x")
-    elif writer == "rekey":
-        store(tmp_path).rekey([])
-    edit_config(tmp_path, lost, new)
-    assert "secret rekey db" in str(mismatches(tmp_path))
-    store(tmp_path).rekey([])
-    assert not mismatches(tmp_path)
-    assert decrypt(tmp_path / "secrets/db.age", tmp_path / "new") == b"x"
-
-
 def test_new_comment_or_rekey_by_another_tool_needs_no_rekey(tmp_path):
     own = make_project(tmp_path, {"db": "x"})
     anna, new = ssh_key(tmp_path / "anna"), make_key(tmp_path, "new")
@@ -76,33 +58,6 @@ def test_new_comment_or_rekey_by_another_tool_needs_no_rekey(tmp_path):
     edit_config(tmp_path, own, new)
     encrypt("x", tmp_path / "secrets/db.age", new, anna)
     assert not mismatches(tmp_path)
-
-
-@pytest.mark.parametrize("change", ["replaced", "renamed", "removed", "locked"])
-def test_watcher_follows_a_new_key_or_keeps_the_last(tmp_path, monkeypatch, change):
-    watch = {"alerts": {"log": {"command": ["true", "secret:db"]}}}
-    inventory = {"hosts": [{"name": "here", "transport": "local"}]}
-    make_project(tmp_path, {"db": "rosebud"}, watch=watch, inventory=inventory)
-    key, new = tmp_path / "key.txt", tmp_path / "new"
-    monkeypatch.chdir(tmp_path)
-    watcher = Watcher(WatchRequest(), pytest.fail)
-    if change in {"replaced", "renamed"}:
-        encrypt("rosebud", tmp_path / "secrets/db.age", make_key(tmp_path, "new"))
-    elif change == "locked":
-        ssh_key(new, "sesame")
-    key.unlink()
-    if change == "renamed":
-        edit_config(tmp_path, "key.txt", "new")
-    elif change != "removed":
-        new.rename(key)
-
-    async def errors_of_two_passes():
-        errors = [(await watcher.make_pass()).errors for _ in range(2)]
-        await watcher.close()
-        return errors
-
-    watcher.start()
-    assert asyncio.run(errors_of_two_passes()) == [[], []]
 
 
 async def test_watcher_keeps_its_key_through_passes_that_need_none(tmp_path, monkeypatch):

@@ -12,6 +12,7 @@ from tests.support.labs import require_lab
 PIECES = [*string.punctuation, *"aZ7 \t\nä€\u2019\u201c", "$x", "$(id)", "{{ x }}", "%A%", "''"]
 
 
+@pytest.mark.full_except("dash")
 @pytest.mark.parametrize("shell", ["dash", "bash", "powershell"])
 def test_each_password_arrives_whole(tmp_path, shell):
     rng = random.Random(shell)

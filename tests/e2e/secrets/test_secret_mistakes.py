@@ -1,6 +1,5 @@
 """Ordinary mistakes and conversions neither destroy a secret nor reveal it."""
 
-import json
 import subprocess
 
 import pytest
@@ -37,12 +36,6 @@ def test_empty_value_does_not_overwrite_a_secret(project, args, stdin):
     assert (result.code, "--allow-empty" in result.err, stored(project)) == (2, True, CANARY)
 
 
-def test_empty_value_is_stored_when_new_or_allowed(project):
-    assert preflight(project, "secret", "encrypt", "new", "--from-stdin").code == 0
-    assert preflight(project, "secret", "encrypt", "db", "--from-stdin", "--allow-empty").code == 0
-    assert stored(project) == ""
-
-
 @pytest.mark.parametrize(
     "args",
     [
@@ -59,31 +52,6 @@ def test_misplaced_private_key_is_not_echoed(project, args):
     assert (result.code, "private key" in result.err) == (2, True)
     for line in (key, *(project / "id").read_text().splitlines()[1:-1]):
         assert line not in result.out + result.err
-
-
-def test_converted_secrets_are_masked(project):
-    expressions = [
-        "secret('line')[1:] | trim",
-        "secret('db') | upper",
-        "secret('db') | lower",
-        "secret('db') | tojson",
-    ]
-    tasks = [{"shell": {"cmd": "echo", "args": [f"<{{{{ {text} }}}}>"]}} for text in expressions]
-    tasks += [
-        {"shell": {"cmd": "echo", "args": ["{{ secret('pin') | int }}"]}},
-        {"shell": {"cmd": "true", "env": "{{ {'X' ~ secret('pin'): 'x'} }}"}},
-        {"for_each": ["x" * 72 + "{{ secret('db') }}"], "shell": {"cmd": "true"}},
-        {"for_each": "{{ 'x' * 72 ~ secret('db') }}", "shell": {"cmd": "true"}},
-        {"file": {"dest": "x", "content": "x", "mode": "secret:db"}},
-    ]
-    tasks = [{**task, "ignore_errors": True} for task in tasks]
-    (project / "site.yml").write_text(json.dumps({"tasks": tasks}))
-    result = preflight(project, "apply", "site.yml", "--output", "json")
-    assert result.code == 0, result.err
-    assert result.out.count("******") >= len(tasks)
-    assert [
-        line for line in result.out.lower().splitlines() if "c4nary" in line or PIN in line
-    ] == []
 
 
 def test_unquoted_password_is_not_echoed_as_a_yaml_tag(tmp_path):

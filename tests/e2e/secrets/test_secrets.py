@@ -89,6 +89,7 @@ def forms(secret: str) -> list[str]:
     return [*known, *(line for line in secret.splitlines() if "c4nary" in line)]
 
 
+@pytest.mark.full_except("json-plain")
 @pytest.mark.parametrize("secret", [CANARY, PLAIN, KEY], ids=["odd", "plain", "lines"])
 @pytest.mark.parametrize("output", ["text", "json"])
 def test_canary_never_leaks(tmp_path: Path, secret: str, output: str) -> None:

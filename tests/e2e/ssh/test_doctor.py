@@ -44,18 +44,6 @@ async def test_warns_that_acls_are_lost_without_a_tool_that_reads_them(servers, 
     assert "loses its ACL, if it has one: install the package acl" in warning.detail
 
 
-@pytest.mark.parametrize(
-    ("fields", "step", "text"),
-    [
-        ({"private_key": "/no/such/key"}, "settings", "/no/such/key"),
-        ({"address": "empty..label"}, "name", "not a valid host name"),
-        ({"username": "unknown"}, "login", "refused"),
-    ],
-)
-async def test_wrong_host_field(server, fields, step, text):
-    assert_fails_at(await diagnosed(host_of(server, **fields)), step, text)
-
-
 async def test_wrong_password_is_tried_once():
     with sshd("PubkeyAuthentication no", isolated=True) as server:
         report = await diagnosed(host_of(server, "asks", password="not the password"))
@@ -113,14 +101,6 @@ async def test_altered_input(servers, folder):
     script = f'{shutil.which("cat")} "$@" | sed -u s/^preflight-doctor$/garbled/'
     server = with_program(servers, folder, "cat", script)
     assert_fails_at(await diagnosed(host_of(server)), "stdin pause", "garbled")
-
-
-async def test_full_disk(servers, folder):
-    script = 'case $* in *pfdoctor*) echo No space left >&2; exit 1; esac; exec /bin/mkdir "$@"'
-    server = with_program(servers, folder, "mkdir", script)
-    report = await diagnosed(host_of(server), modules=True)
-    assert_fails_at(report, "file", "No space left")
-    assert steps(report, "skipped") == ["modules"]
 
 
 @pytest.mark.full_for("file-live output")

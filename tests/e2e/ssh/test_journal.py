@@ -4,18 +4,12 @@ import pytest
 
 from preflight.interfaces.logins import without_logins
 from preflight.notes.storage import write_file
-from tests.support.journals import assert_journal_is_bounded
 from tests.support.ssh_fixtures import ssh_target
 from tests.support.sshd import accounts_skip_reason
 
 pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-")
 
 OWN_HOME = "SetEnv XDG_STATE_HOME="
-
-
-async def test_a_journal_is_bounded(servers):
-    async with ssh_target(servers.isolated(OWN_HOME), "free", name="bounded") as target:
-        await assert_journal_is_bounded(target)
 
 
 async def test_a_closing_write_never_reconnects(servers):

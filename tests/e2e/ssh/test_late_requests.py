@@ -9,18 +9,16 @@ from contextlib import asynccontextmanager
 import pytest
 
 from preflight.errors import Reason, TargetError
-from preflight.interfaces.target import UNCONFIRMED, Become
-from preflight.interfaces.transfers import LARGE_BYTES, Meter, Transfers
+from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.system.asyncssh_adapter import ping
 from preflight.targets.posix import lease
 from preflight.targets.ssh import files as ssh_files
 from preflight.targets.ssh import shell as ssh_shell
 from preflight.targets.ssh.connection import Channel
-from tests.support.builtin_run import run_tasks
 from tests.support.ssh_fixtures import ssh_over
 from tests.support.sshd import sshd_skip_reason
 from tests.support.tcp_proxy import proxy
-from tests.support.waiting import advance_clock, default_timeout, eventually
+from tests.support.waiting import default_timeout, eventually
 
 pytestmark = pytest.mark.skipif(bool(sshd_skip_reason()), reason=sshd_skip_reason() or "-")
 
@@ -96,26 +94,6 @@ async def lose_connection(target, task):
     assert lost.value.reason is Reason.UNKNOWN_OUTCOME
 
 
-@pytest.mark.parametrize(
-    ("action", "become"), [("write", None), ("write", Become(user="root")), ("remove", None)]
-)
-async def test_a_lost_request_never_starts_later(servers, file, monkeypatch, action, become):
-    async with behind_a_tunnel(servers.isolated(), monkeypatch) as (line, target):
-        await target.exec("true", become=become)
-        if action == "write":
-            request = target.put_file(str(file), INLINE, become=become)
-        else:
-            request = target.exec(f"rm {file}", become=become)
-        task = await start_and_hold(request, line, monkeypatch)
-        delivered = file.with_name("delivered")  # the shell reads this after the request
-        target._session._pools[become].first._work.channel.write(f": >{delivered}\n".encode())
-        await lose_connection(target, task)
-        file.write_text("by hand")
-        line.thaw()
-        await eventually(delivered.exists)
-        assert file.read_text() == "by hand"
-
-
 @pytest.mark.parametrize("way", ["fed", "streamed"])
 async def test_lost_data_never_replaces_its_file_later(servers, file, monkeypatch, way):
     server, receiver = servers.isolated(), "head -c" if way == "fed" else "read -r line"
@@ -133,39 +111,3 @@ async def test_lost_data_never_replaces_its_file_later(servers, file, monkeypatc
         await eventually(lambda: not is_receiving())
         assert file.read_text() == "by hand"
     await eventually(lambda: os.listdir(file.parent) == [file.name])
-
-
-@pytest.mark.parametrize("content", EACH_WAY.values(), ids=EACH_WAY)
-async def test_a_cancelled_write_on_a_silent_line_is_unconfirmed(
-    servers, file, monkeypatch, content
-):
-    reports = []
-    async with behind_a_tunnel(servers.get(), monkeypatch) as (line, target):
-        with Meter(Transfers(), reports.append).running(lambda _rate: None):
-            request = target.put_file(str(file), content)
-            task = await start_and_hold(request, line, monkeypatch, content)
-        task.cancel()
-        with pytest.raises(asyncio.CancelledError):
-            await task
-    assert [(report.op, report.how) for report in reports] == [("put_file", UNCONFIRMED)]
-
-
-async def test_a_task_says_that_its_write_may_still_happen(servers, file, tmp_path, monkeypatch):
-    server, write = servers.get(), Channel.write
-    task = {"file_line": {"path": str(file), "line": "volume=5"}, "timeout": 600}
-    is_held = asyncio.Event()
-
-    def hold_the_write(channel, data):
-        if b"TEXT='old" in data:
-            line.freeze()
-            stop_waiting_soon(monkeypatch)
-            is_held.set()
-        write(channel, data)
-
-    monkeypatch.setattr(Channel, "write", hold_the_write)
-    async with proxy(server.port) as line:
-        running = asyncio.create_task(run_tasks(ssh_over(line, server), tmp_path, task))
-        await eventually(is_held.is_set)
-        await advance_clock(600)
-        [finished] = await running
-    assert "may still be running: its end could not be confirmed" in finished.error

@@ -31,21 +31,6 @@ def with_password(server, account="plain", **fields):
     return host_of(server, account, **{"private_key": "", "password": PASSWORD, **fields})
 
 
-async def test_a_new_key_works_for_openssh_and_other_keys_stay(server, ssh_folder, tmp_path):
-    host, keys = with_password(server), server.home("plain") / ".ssh/authorized_keys"
-    keys.parent.mkdir(exist_ok=True)
-    keys.write_bytes(colleague := new_key(tmp_path / "anna").export_public_key().strip())
-    subprocess.run(["chown", "-R", f"--reference={server.home('plain')}", keys.parent], check=True)
-    assert await find_key(host) is None
-    key = create_key()
-    assert await find_key(host) == key
-    assert [await install_key(host, key) for _ in range(2)] == [False, False]
-    assert keys.read_text().splitlines() == [colleague.decode(), key.line]
-    options = ["-Fnone", "-oBatchMode=yes", f"-oUserKnownHostsFile={server.known_hosts()}"]
-    login = ["-i", ssh_folder / "id_ed25519", f"-p{server.port}", "plain@127.0.0.1"]
-    subprocess.run(["ssh", *options, *login, "true"], check=True)
-
-
 @pytest.mark.parametrize("name", ["id_ed25519", "id_ed25519.pub"])
 def test_a_new_key_overwrites_nothing(ssh_folder, name):
     (ssh_folder / name).write_text("mine")

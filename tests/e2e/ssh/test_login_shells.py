@@ -5,13 +5,11 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
-import asyncssh
 import pytest
 
-from preflight.errors import PreflightError, TargetError, TargetUnreachable
+from preflight.errors import TargetUnreachable
 from preflight.interfaces.target import KillReport
 from preflight.system.cancellation import wait_at_most
-from preflight.targets.posix.work_shell import WorkShell
 from preflight.targets.ssh import shell as ssh_shell
 from tests.support.processes import cancel_when_ready
 from tests.support.ssh_fixtures import Servers, ssh_target
@@ -22,9 +20,6 @@ pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_sk
 
 # A distinct configuration gives this module its own server.
 DEDICATED = "PermitTTY no"
-APPLIANCE = "#!/bin/sh\necho Router 7\nwhile read -r line; do echo unknown command; done\n"
-MUTE = "#!/bin/sh\nexec sleep 60\n"
-CHATTY = "#!/bin/sh\nexec yes\n"
 NO_PROC = """#!/bin/sh
 exec unshare --mount sh -c 'mount -t tmpfs none /proc; exec /bin/sh "$@"' sh "$@"
 """
@@ -57,52 +52,6 @@ def set_login_shell(server: Sshd, account: str, text: str) -> None:
     passwd.write_text("\n".join(lines) + "\n", encoding="utf-8")
 
 
-@pytest.mark.parametrize(
-    ("shell", "error", "message"),
-    [
-        (
-            "/usr/sbin/nologin",
-            TargetError,
-            "did not start /bin/sh: This account is .* not available",
-        ),
-        ("/bin/false", TargetError, "did not start /bin/sh: it exited without a message"),
-        ("/bin/rbash", TargetError, "did not start /bin/sh: .*restricted"),
-        ("/bin/cat", TargetError, "did not start /bin/sh: cat: invalid option"),
-        (
-            APPLIANCE,
-            TargetUnreachable,
-            "no response from /bin/sh .*printed: Router 7\nunknown command",
-        ),
-        (CHATTY, TargetUnreachable, "no response from /bin/sh .*printed: y\ny"),
-        (MUTE, TargetUnreachable, r"no response from /bin/sh .* POSIX login shell$"),
-    ],
-    ids=["nologin", "false", "rbash", "cat", "appliance", "chatty", "mute"],
-)
-async def test_unusable_login_shell_is_reported(
-    servers: Servers,
-    monkeypatch: pytest.MonkeyPatch,
-    shell: str,
-    error: type[PreflightError],
-    message: str,
-) -> None:
-    if error is TargetUnreachable:
-        line_count, feed = 0, WorkShell.feed_stdout
-
-        def count_lines(work, data):
-            nonlocal line_count
-            line_count += data.count(b"\n")
-            feed(work, data)
-
-        monkeypatch.setattr(WorkShell, "feed_stdout", count_lines)
-        time_out_when(monkeypatch, lambda: shell == MUTE or line_count >= 2)
-    server = servers.isolated(DEDICATED)
-    set_login_shell(server, "plain", shell)
-    async with default_timeout():
-        with pytest.raises(error, match=f"(?s){message}") as caught:
-            await ssh_target(server, "plain").__aenter__()
-    assert len(caught.value.message) < 3000
-
-
 @pytest.mark.parametrize("ended_by", ["time", "cancel"])
 async def test_hanging_login_shell_is_killed(
     servers: Servers, monkeypatch: pytest.MonkeyPatch, ended_by: str
@@ -123,33 +72,6 @@ async def test_hanging_login_shell_is_killed(
         else:
             expired.set()
         with pytest.raises((TargetUnreachable, asyncio.CancelledError)):
-            await entering
-        await eventually(lambda: not sleepers())
-
-
-async def test_lost_kill_signal_is_repeated(
-    servers: Servers, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    server = servers.isolated(DEDICATED)
-    set_login_shell(server, "plain", "#!/bin/sh\nsleep 1236 & sleep 1236\n")
-    signalled: list[asyncssh.SSHClientChannel[bytes]] = []
-    kill = asyncssh.SSHClientChannel.kill
-
-    def kill_late(channel: asyncssh.SSHClientChannel[bytes]) -> None:
-        if channel in signalled:
-            kill(channel)
-        signalled.append(channel)
-
-    monkeypatch.setattr(asyncssh.SSHClientChannel, "kill", kill_late)
-
-    def sleepers() -> list[ServerProcess]:
-        return [process for process in server.processes() if "sleep 1236" in process.command]
-
-    async with default_timeout():
-        entering = asyncio.create_task(ssh_target(server, "plain").__aenter__())
-        await eventually(lambda: len(sleepers()) >= 4)
-        entering.cancel()
-        with pytest.raises(asyncio.CancelledError):
             await entering
         await eventually(lambda: not sleepers())
 

@@ -16,8 +16,6 @@ from preflight.system.process_groups import group_members
 from preflight.targets.ssh import config as ssh_config
 from preflight.targets.ssh import handshake, route
 from preflight.targets.ssh.target import SshTarget
-from tests.support.openssh import run_ssh, ssh_skip_reason
-from tests.support.ssh_fixtures import Servers
 from tests.support.sshd import Sshd
 from tests.support.waiting import eventually
 
@@ -59,32 +57,6 @@ def groups(home: Path) -> list[int]:
     return [int(line) for line in (home / "group").read_text(encoding="ascii").split()]
 
 
-@pytest.mark.skipif(bool(ssh_skip_reason()), reason=ssh_skip_reason() or "-")
-async def test_arguments_match_those_from_ssh(servers: Servers, home: Path) -> None:
-    config(
-        home,
-        f"'bash' {home}/relay %h %p %r %n %k %%h \"$0 #\" 'a  b' ${{PWD:+set}} # as it is",
-        servers.get(),
-    )
-    result = run_ssh(home, "-o", "BatchMode=yes", "there", "echo in")
-    assert result.stdout == "in\n", result.stderr
-    async with proxied_target() as target:
-        assert (await target.exec("echo in")).text == "in\n"
-    theirs, ours = (home / "arguments").read_text(encoding="utf-8").splitlines()
-    assert ours == theirs
-
-
-async def test_disconnect_kills_the_command(servers: Servers, home: Path) -> None:
-    config(home, f"bash {home}/relay %h %p", servers.get())
-    async with proxied_target() as target:
-        assert (await target.exec("echo in")).text == "in\n"
-        (group,) = groups(home)
-        assert len(group_members(group)) == 3
-    assert not group_members(group)
-    with pytest.raises(ProcessLookupError):  # nor a zombie
-        os.kill(group, 0)
-
-
 async def test_command_is_killed_when_the_disconnect_times_out(servers, home, monkeypatch):
     monkeypatch.setattr("preflight.targets.ssh.target._CLOSE_S", 0.01)
     config(home, f"bash {home}/relay %h %p", servers.get())
@@ -94,15 +66,6 @@ async def test_command_is_killed_when_the_disconnect_times_out(servers, home, mo
         os.killpg(group, signal.SIGSTOP)
     await eventually(lambda: not group_members(group))
     await proxy.stop()  # reap it
-
-
-async def test_dead_command_is_restarted(servers: Servers, home: Path) -> None:
-    config(home, f"bash {home}/relay %h %p", servers.get())
-    async with proxied_target() as target:
-        os.killpg(groups(home)[0], 9)
-        await eventually(lambda: not target._connections.is_open)
-        assert (await target.exec("echo in")).text == "in\n"
-        assert len(groups(home)) == 2
 
 
 async def test_error_quotes_the_last_stderr_line(home: Path) -> None:

@@ -1,17 +1,13 @@
 """Capture a real X server over SSH. The sshd's pid namespace hides every other session."""
 
-import json
-from shlex import quote
-
 import pytest
 
 from preflight.errors import TargetError
 from preflight.interfaces.target import Become
 from preflight.modules import capture
-from tests.support.command import preflight
 from tests.support.ssh_fixtures import ssh_target
 from tests.support.sshd import sshd, sudo_skip_reason
-from tests.support.x11 import DRAW_GRID, XVFB
+from tests.support.x11 import XVFB
 
 pytestmark = pytest.mark.xdist_group("screenshot")
 
@@ -62,33 +58,3 @@ async def test_stops_a_capture_that_sends_too_much(servers, tmp_path, monkeypatc
     async with ssh_target(servers.get()) as target:
         with pytest.raises(TargetError, match="exceeds the limit of 1 MiB"):
             await capture.capture(target)
-
-
-async def test_the_screen_module_judges_the_kiosk(server, tmp_path):
-    login = {"address": "127.0.0.1", "port": server.port, "private_key": str(server.key_file)}
-    hosts = [{"name": name, "username": name, **login} for name in ("plain", "free", "asks")]
-    (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
-
-    def health(targets="plain", **params):
-        check = {"screen": {"interval": "10ms", **params}}
-        (tmp_path / "site.yml").write_text(json.dumps({"health": [check]}))
-        outcome = preflight(tmp_path, "health", "site.yml", "-t", targets, "--output", "json")
-        events = [json.loads(line) for line in outcome.out.splitlines()]
-        found = sorted((e for e in events if "verdict" in e), key=lambda e: e["target"])
-        assert outcome.code == any(event["verdict"] != "healthy" for event in found)
-        return [f"{event['verdict']}: {event.get('reason', '')}" for event in found]
-
-    assert health()[0].startswith("unknown: screen: cannot capture the screen: no X11")
-    async with ssh_target(server, "plain") as kiosk:
-        await kiosk.exec(START_X)
-        on_screen = "export DISPLAY=:71 XAUTHORITY=~/cookie;"
-        await kiosk.exec(f"{on_screen} xsetroot -solid white")
-        assert health() == ["unhealthy: screen: the screen stayed blank (#ffffff) for 3 frames"]
-        await kiosk.exec(f"{on_screen} {DRAW_GRID}")
-        asks, free, plain = health("asks,free,plain")
-        assert (asks[:7], free, plain) == ("unknown", "healthy: ", "healthy: ")
-        assert health(motion=True) == ["unhealthy: screen: the screen did not move for 3 frames"]
-        assert health(display=":72")[0].startswith("unknown")
-        play = f"while xsetroot -solid black && sleep 0.1 && {DRAW_GRID}; do sleep 0.1; done"
-        await kiosk.exec(f"{on_screen} setsid sh -c {quote(play)} </dev/null >/dev/null 2>&1 &\n")
-        assert health(motion=True, frames=100) == ["healthy: "]

@@ -12,7 +12,7 @@ from preflight.targets.ssh.target import SshTarget
 from preflight_tui.command.main import run
 from tests.support.site import Site, sh
 from tests.support.ssh_fixtures import host_of
-from tests.support.sshd import PASSWORD, sshd, sudo_skip_reason
+from tests.support.sshd import sshd, sudo_skip_reason
 
 pytestmark = pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
 
@@ -57,14 +57,3 @@ def roll_out(tmp_path, monkeypatch):
 
 def test_sudo_without_a_password_takes_one_script_and_no_shells_of_its_own(roll_out):
     assert roll_out(CHANGE) == (2, 1)
-
-
-def test_sudo_with_a_password_starts_its_shells(roll_out):
-    assert roll_out(CHANGE, "asks", {"enabled": True, "password": PASSWORD}) == (4, 0)
-
-
-@pytest.mark.parametrize("rule", ["!ALL", "PASSWD: ALL"])
-def test_a_change_that_takes_sudo_away_fails_the_rollout(roll_out, rule, capfd):
-    """The health check after the task still has its shell from before."""
-    roll_out(sh(f"echo 'free ALL=(ALL) {rule}' >>/etc/sudoers"), code=1)
-    assert "sudo" in capfd.readouterr().out.partition("health: healthy")[2]

@@ -62,18 +62,6 @@ async def get_midway(target, line, folder):
     return getting
 
 
-async def test_a_cancelled_download_leaves_little_in_the_way_of_the_next_command(servers, folder):
-    server = servers.get()
-    async with default_timeout(), proxy(server.port) as line, ssh_over(line, server) as target:
-        getting = await get_midway(target, line, folder)
-        getting.cancel()
-        with pytest.raises(asyncio.CancelledError):
-            await getting
-        line.rate = 0
-        assert (await target.exec("echo on")).text == "on\n"
-        assert line.received_bytes < MIB
-
-
 async def test_stalled_download_times_out(servers, folder, monkeypatch):
     server, stall_s = servers.get(), streams._STALL_S
     async with proxy(server.port) as line, ssh_over(line, server) as target:
@@ -111,25 +99,3 @@ async def test_kill_and_disconnect_leave_no_partial_file(servers: Servers, folde
             with pytest.raises(asyncio.CancelledError):
                 await putting
         await wait_for_listing(folder)
-
-
-@pytest.mark.parametrize("script", ["yes 'a line of a command that never stops'", "cat {}"])
-async def test_a_cancel_does_not_wait_for_megabytes_of_output(
-    servers: Servers, folder: Path, script: str
-) -> None:
-    """Output in flight arrives before the reply to the cancel."""
-    (folder / "f").write_bytes(bytes(20_000_000))  # 50 s
-    server = servers.get()
-    async with (
-        default_timeout(),
-        proxy(server.port) as line,
-        ssh_over(line, server) as target,
-    ):
-        line.rate = 400_000
-        running = asyncio.ensure_future(target.exec(script.format(folder / "f")))
-        await eventually(lambda: line.received_bytes >= 200_000)
-        running.cancel()
-        with pytest.raises(asyncio.CancelledError):
-            await running
-        assert (await target.exec("echo on")).text == "on\n"
-        assert line.received_bytes < 10_000_000

@@ -2,7 +2,6 @@
 
 import asyncio
 import os
-import signal
 import socket
 import socketserver
 import threading
@@ -18,11 +17,9 @@ from preflight.plugins.protocol import Response
 from preflight_sdk import CheckResult, Context, Handle, HandleError
 from preflight_sdk.testing import POSIX, FakeTarget, Harness
 from tests.e2e.ssh.test_forward import LOCAL, results, statuses, write
-from tests.support.command import RunningCommand
 from tests.support.fleet import inventory
 from tests.support.ssh_fixtures import make_target_fixture, ssh_target
 from tests.support.sshd import accounts_skip_reason
-from tests.support.waiting import wait_until
 
 ASK = """
     with handle.forward(path=port) as path, socket.socket(socket.AF_UNIX) as client:
@@ -80,18 +77,6 @@ def test_private_socket_reaches_the_service_and_errors_give_the_cause(
     assert not local.parent.exists()
 
 
-def test_cancel_closes_it(tmp_path, hosts, service):
-    body = ASK.replace("\n    ", "\n        ") + "            client.recv(1)\n"
-    body = f"    try:{body}    finally:\n        open('left', 'w').write(str(os.path.exists(path)))"
-    write(tmp_path, hosts, body, service.server_address)
-    with RunningCommand(tmp_path, ["check", "site.yml", "--cancel-grace", "30s"]) as command:
-        wait_until(lambda: service.clients)
-        command.send(signal.SIGINT)
-        assert command.end().code == 130
-    assert (tmp_path / "left").read_text() == "False"
-    wait_until(lambda: not service.clients)
-
-
 async def send_and_leave(target, path):
     """Send a cue without reading, and return the error of that apply."""
     forwards = Forwards()
@@ -110,11 +95,6 @@ async def test_lost_cue_fails_the_apply(servers, folder, service, kind):
     async with make_target_fixture(kind, servers, folder).target as target:
         assert await send_and_leave(target, service.server_address) == ""
         assert "was lost: the target has no" in await send_and_leave(target, f"{folder}/gone")
-
-
-async def test_error_names_the_settings_that_forbid_it(servers, service):
-    async with ssh_target(servers.get("AllowStreamLocalForwarding no")) as target:
-        assert "AllowStreamLocalForwarding" in await send_and_leave(target, service.server_address)
 
 
 @pytest.mark.skipif(bool(accounts_skip_reason()), reason="needs a second account")

@@ -140,26 +140,6 @@ def test_slow_machine_stays_up_only_while_its_verdict_holds(site, pause_s, verdi
     assert (machines["a"].verdicts[-1][1], machines["b"].verdicts) == (verdict, [])
 
 
-@pytest.mark.parametrize("lacking", [(), ("undo", "serial")], ids=["now", "0.11.0"])
-def test_one_pass_with_a_fast_clock_neither_erases_nor_stops_the_history(site, lacking):
-    project, start = find_project(site.folder), int(time.time()) - 1000
-    up, down = {"a": Outcome("ok")}, {"a": Outcome("ok", [Finding("offline", "")])}
-    for after_s, outcomes in ((0, down), (100, up), (500 * DAY_S, down)):
-        record_pass(project, outcomes, start + after_s, None)
-    path = history_path(site.folder)
-    stored = json.loads(path.read_text())
-    path.write_text(json.dumps({key: stored[key] for key in stored if key not in lacking}))
-    assert (
-        json.loads(preflight(site.folder, "status", "--downtime", "1d", "--output", "json").out)[0][
-            "down_s"
-        ]
-        == 100
-    )
-    record_pass(project, down, start + 200, None)
-    record_pass(project, up, start + 250, None)
-    assert json.loads(report(site, "json"))[0]["down_s"] == 150
-
-
 def test_saved_report_has_its_period_and_the_machines_that_have_left(site):
     history, now = DowntimeHistory(), int(time.time())
     history.add_pass(now - 40 * DAY_S, {"older": UP}, {"older": []})

@@ -41,12 +41,6 @@ def kiosk(**inputs):
     return {"uses": "preflight/linux-kiosk", "with": inputs}
 
 
-@pytest.mark.parametrize(("old", "new"), [("90", "-90"), ("90", "90.0"), (MENU, "htps://a.org")])
-def test_bad_cell_is_named(site, old, new):
-    site.edit("screens.csv", old, new)
-    assert re.search(f"on cafe, .*{new}.* in screens.csv", validate(site, code=2))
-
-
 def test_hours_from_a_door_sign_are_refused(site):
     site.edit("screens.csv", "9am-5pm", "9:00-5:00")
     expected = "on cafe, 'Mon-Fri 9:00-5:00' .* hours in screens.csv like 09:00-17:00 or 9am-5pm"
@@ -62,16 +56,6 @@ def test_period_without_days_after_days_is_never_an_error(site, days):
     assert ", '13:00-17:00' names no days, so it applies to every day" in validate(site)
 
 
-def test_bad_hours_name_their_file_and_a_password_is_not_shown(site):
-    site.edit("preflight.yml", "inventory:", "inventory:\n  vars_dir: .")
-    site.write("host_vars/cafe.yml", "{hours: [daily], url: 'https://me:hun/ter2@a.org'}")
-    site.playbook(kiosk(url="{{ url }}", screen_hours="{{ hours | default([]) }}"))
-    output = validate(site, code=2)
-    assert "correct hours in host_vars/cafe.yml" in output
-    assert "correct url in host_vars/cafe.yml" in output
-    assert "ter2" not in output
-
-
 @pytest.mark.parametrize(
     ("inputs", "code"),
     [
@@ -84,36 +68,6 @@ def test_bad_hours_name_their_file_and_a_password_is_not_shown(site):
 def test_empty_content(site, inputs, code):
     site.playbook(kiosk(**inputs))
     assert ("kiosk_content_empty" in validate(site, code=code)) == bool(code)
-
-
-@pytest.mark.parametrize(
-    ("inputs", "blank"),
-    [({}, "lobby"), ({"state": "stopped"}, "lobby, cafe"), ({"command": ""}, "lobby, cafe")],
-)
-def test_content_may_be_empty_where_an_own_app_runs(site, inputs, blank):
-    inputs = {"name": "quiz", "username": "kiosk", "command": "quiz"} | inputs
-    app = {"uses": "preflight/linux-app", "with": inputs, "when": "target.name == 'cafe'"}
-    site.playbook(kiosk(url="{{ page | default('') }}"), app)
-    assert f"empty url on {blank}, which" in validate(site, code=2)
-
-
-@pytest.mark.parametrize("is_read", [True, False])
-def test_column_that_the_playbook_reads_is_its_own(site, is_read):
-    site.write(
-        "screens.csv",
-        "name,address,ssh_config,user,site_folder,media_folder,screen_hours,rotate\n"
-        "cafe,127.0.0.1,false,a,b,c,d,90\n",
-    )
-    site.write(
-        "a.j2", "{{ user ~ site_folder ~ films ~ screen_hours ~ rotate }}" if is_read else "user"
-    )
-    reader = {"file": {"dest": "/tmp/a", "content_template": "a.j2"}}
-    site.playbook(kiosk(url=MENU), reader, vars={"films": "{{ media_folder }}"})
-    unread = set() if is_read else {"site_folder", "media_folder", "screen_hours"}
-    assert set(re.findall(r"the (?:column|variable) '(\w+)'", validate(site))) == {
-        "rotate",
-        *unread,
-    }
 
 
 @pytest.mark.full_except(name="browser")

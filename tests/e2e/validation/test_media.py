@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.site import Site, sh
+from tests.support.site import Site
 
 KIOSK = {"uses": "preflight/linux-kiosk", "with": {"media_folder": "{{ 'slides' }}"}}
 NAMED = ["sale.PDF", "talk.pptx", "more/IMG_1.heic", "a.docx", "b.pdf", "c.pdf"]
@@ -17,26 +17,6 @@ def site(tmp_path):
     for name in NAMED + QUIET:
         site.write(f"slides/{name}", "x")
     return site
-
-
-def test_each_file_is_named_with_its_remedy(site):
-    site.playbook(KIOSK)
-    output = " ".join(site.run("validate", "site.yml", code=2).split())
-    assert [name for name in NAMED + QUIET if name.split("/")[0] in output] == NAMED
-    assert "'more/IMG_1.heic' (export as JPEG)" in output
-    assert "'a.docx' (export each page as PNG or JPEG)" in output  # no PDF would play
-
-
-@pytest.mark.parametrize("keys", [{"when": "1 > 2"}, {"ignore_warnings": ["media_unplayable"]}])
-def test_task_that_is_off_or_ignores_it_gets_no_warning(site, keys):
-    site.playbook(KIOSK | keys)
-    assert "media_unplayable" not in site.run("validate", "site.yml")
-
-
-def test_error_never_stops_a_run_that_skips_the_task(site):
-    site.playbook(sh("true") | {"register": "first"}, KIOSK | {"when": "first.failed"})
-    assert "sale.PDF" in site.run("validate", "site.yml", code=2)
-    assert "media_unplayable" not in site.run("apply", "site.yml")
 
 
 @pytest.mark.parametrize(
@@ -58,14 +38,6 @@ def test_brackets_and_pdfs_are_judged_by_slideshow(site, slideshow, named, spare
     assert not [name for name in spared if name in output]
 
 
-def test_each_folder_of_a_list_is_judged(site):
-    site.write("2027/own.pptx", "x")
-    site.playbook(KIOSK | {"with": {"media_folder": ["slides", 2027]}})
-    output = " ".join(site.run("validate", "site.yml", code=2).split())
-    assert "out of 2027: 'own.pptx'" in output
-    assert "sale.PDF" in output
-
-
 @pytest.mark.parametrize(
     ("folders", "problem"),
     [
@@ -81,8 +53,3 @@ def test_bad_list_is_named(site, folders, problem):
     kiosk = KIOSK | {"with": {"media_folder": folders}, "ignore_warnings": ["media_unplayable"]}
     site.playbook(kiosk, become=True)
     assert problem in " ".join(site.run("validate", "site.yml", code=2).split())
-
-
-def test_a_sync_of_the_users_takes_no_list(site):
-    site.playbook({"sync": {"src": "{{ ['slides', 'slides'] }}", "dest": "/srv/slides"}})
-    assert "src must be a string" in " ".join(site.run("validate", "site.yml", code=2).split())

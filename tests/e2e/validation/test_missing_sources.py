@@ -26,13 +26,7 @@ def package(source, **fields):
     return {"package": {"packages": [{"product_id": "X", "source": source, **fields}]}}
 
 
-@pytest.mark.parametrize("when", ["1 > 2", "facts.hostname != 'a'", "some | default(true)"])
-def test_task_that_may_be_skipped_needs_no_source(tmp_path, when):
-    task = {"file": {"src": "gone", "dest": "/a"}, "when": when}
-    site = site_with(tmp_path, task, {}, {"name": "other", "vars": {"some": False}})
-    assert "gone" not in site.run("validate", "site.yml")
-
-
+@pytest.mark.full_except("condition")
 @pytest.mark.parametrize(
     "task",
     [
@@ -64,31 +58,7 @@ def test_installer_is_needed_to_stage_but_not_to_validate_or_start_a_run(tmp_pat
         assert any(name.endswith("a.msi") for name in bundle.namelist())
 
 
-def test_installer_on_the_target_is_accepted(tmp_path):
-    site = site_with(tmp_path, package("http://127.0.0.1/a.msi"), WINDOWS)
-    assert "use 'download'" in site.run("validate", "--strict", "site.yml", code=2)
-    paths = ["C:/a.msi", r"\\nas\b\a.msi", "//nas/b/a.msi", "%TEMP%/a.msi", "{{ env.TEMP }}/a.msi"]
-    site.playbook(*map(package, paths), package("old.msi", ensure="absent"))
-    site.run("validate", "--strict", "site.yml")
-    site.run("stage", "site.yml")
-
-
 @pytest.mark.parametrize(("share", "fix"), [("Z:", "single quotes"), ("//a/b", "become.password")])
 def test_share_login_is_validated(tmp_path, share, fix):
     site = site_with(tmp_path, sh("true") | {"become": {"share": share, "user": "a"}})
     assert fix in site.run("validate", "site.yml", code=2)
-
-
-@pytest.mark.parametrize("module", ["file", "sync", "archive"])
-def test_path_on_a_windows_target_needs_remote_src(tmp_path, module):
-    site = site_with(tmp_path, {module: {"src": r"C:\Staging.zip", "dest": r"C:\Exhibit"}}, WINDOWS)
-    assert "write remote_src instead of src" in site.run("validate", "site.yml", code=2)
-    site.edit("site.yml", "src", "remote_src")
-    site.run("validate", "site.yml")
-
-
-def test_build_on_a_share_points_to_the_manual(tmp_path):
-    inputs = {"name": "a", "username": "kiosk", "command": "a", "build": r"\\nas\builds\a"}
-    site = site_with(tmp_path, {"uses": "preflight/windows-app", "with": inputs}, WINDOWS)
-    assert "'preflight help network shares'" in site.run("validate", "--strict", "site.yml", code=2)
-    assert "preflight/windows-app" in site.run("help", "network", "shares")

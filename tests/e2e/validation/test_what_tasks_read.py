@@ -166,6 +166,13 @@ GUARDS = {
 }
 
 
+@pytest.mark.full_except(
+    "version test-variable",
+    "letter case-plugin's config",
+    "overridden host variable-action's input",
+    "undefined variable-looped template",
+    "misread value-template file",
+)
 @pytest.mark.parametrize(
     ("name", "place"),
     [(name, place) for name in GUARDS for place in PLACES if place not in GUARDS[name].exempt],
@@ -177,6 +184,7 @@ def test_guard_sees_the_text(tmp_path: Path, name: str, place: str) -> None:
         assert guard.finds(prepared(tmp_path, **guard.options)) == (text == guard.wrong), text
 
 
+@pytest.mark.full_except("secret as text-named by a fact")
 @pytest.mark.parametrize(
     ("name", "place"),
     [
@@ -215,13 +223,6 @@ def test_fallback_in_one_items_file_does_not_excuse_another(tmp_path: Path) -> N
     (tmp_path / "plain.j2").write_text("{{ facts.own.room or 'Hall' }}")
     assert "custom_fact_failed" in preflight(tmp_path, "apply", "site.yml").out
     assert not (tmp_path / "out").exists()
-
-
-@pytest.mark.parametrize("text", ["{{ secret('wifi') }}", "{{ absent }}", "{% if %}"])
-def test_file_of_a_disabled_item_is_not_judged(tmp_path: Path, text: str) -> None:
-    write(tmp_path, "looped template", text, when="item != 'out'")
-    assert not error("wifi")(ready := prepared(tmp_path))
-    assert [each for each in all_errors(ready) if each.file.endswith(".j2")] == []
 
 
 def test_each_host_is_judged_by_its_own_file(tmp_path: Path) -> None:

@@ -8,11 +8,10 @@ from shlex import quote
 
 import pytest
 
-from preflight.errors import PreflightError, Reason
+from preflight.errors import PreflightError
 from preflight.scripting.antivirus import BlockedError
-from tests.support.site import Site
 from tests.support.windows.machine import Machine
-from tests.support.windows.targets import TRANSPORTS, connect, open_target, write_project
+from tests.support.windows.targets import connect, open_target
 from tests.support.wsman.shells import ACCESS_DENIED
 
 COMMAND_LINE = "Trojan:Win32/Commando.A!ml"
@@ -42,18 +41,6 @@ async def start_error(machine, transport="local"):
     return caught.value
 
 
-@pytest.mark.full_for("echo 'Zugriff verweigert' >&2; exit 5-winrm", "exit 1-ssh", "exit 1-winrm")
-@pytest.mark.parametrize("transport", TRANSPORTS)
-@pytest.mark.parametrize("start", ["exit 1", "echo 'Zugriff verweigert' >&2; exit 5"])
-async def test_ended_or_denied_start_is_named_from_the_log(tmp_path, transport, start):
-    machine = Machine(tmp_path)
-    machine.install("powershell.exe", start)
-    log_detection(machine, COMMAND_LINE)
-    error = await start_error(machine, transport)
-    assert f"blocked PowerShell: Defender reports {COMMAND_LINE}" in error.message
-    assert error.reason is Reason.ANTIVIRUS
-
-
 async def test_rule_that_denies_a_local_start_is_named(tmp_path):
     machine = Machine(tmp_path)
     (machine.bin / "powershell.exe").chmod(0o644)
@@ -73,15 +60,6 @@ async def test_refused_agent_is_named_without_defender(tmp_path, text):
     machine = Machine(tmp_path)
     machine.install("powershell.exe", f"echo {quote(text)} >&2; exit 1")
     assert "antivirus software blocked a script" in (await start_error(machine)).message
-
-
-@pytest.mark.parametrize("command", ["apply site.yml", "doctor kiosk", "screenshot -t kiosk"])
-def test_commands_name_the_detection(server, tmp_path, command):
-    site = Site(tmp_path)
-    write_project(tmp_path, server, {"shell": {"script": "1"}})
-    server.machine.install("powershell.exe", "exit 1")
-    log_detection(server.machine, COMMAND_LINE)
-    assert COMMAND_LINE in site.run(*command.split(), code=1)
 
 
 async def test_start_that_winrm_denies_is_named(fake_server):

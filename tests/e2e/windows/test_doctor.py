@@ -1,16 +1,11 @@
 """``doctor`` over WinRM. Its run in Wine is in ``test_controller.py``."""
 
-import pytest
-
 from preflight.project.inventory.hosts import Host
 from tests.support.doctor import assert_fails_at, diagnosed, steps
 from tests.support.doctor import short_pause as short_pause
 from tests.support.windows.targets import inventory_entry
 from tests.support.wsman.server import wsman
-from tests.support.wsman.shells import ACCESS_DENIED
 from tests.support.wsman.tls import Authority
-
-SHELLS_DISABLED = 2150859180
 
 
 def host_of(server, **fields):
@@ -21,19 +16,6 @@ async def test_wrong_password_is_tried_once(fake_server):
     report = await diagnosed(host_of(fake_server, password="not-this-one"))
     assert_fails_at(report, "login", "refused the login")
     assert fake_server.logins == 2  # one NTLM handshake has two requests
-
-
-@pytest.mark.parametrize(
-    ("fault", "step", "text"),
-    [
-        ((404, b"a web server"), "port", "is not WinRM"),
-        (ACCESS_DENIED, "login", "denies access"),
-        (SHELLS_DISABLED, "shell", "allows no remote shells"),
-    ],
-)
-async def test_rejected_request(fake_server, fault, step, text):
-    fake_server.inject("any", fault)
-    assert_fails_at(await diagnosed(host_of(fake_server)), step, text)
 
 
 async def test_restricted_powershell(fake_server):

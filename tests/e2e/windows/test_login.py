@@ -7,8 +7,8 @@ import pytest
 from preflight.errors import TargetUnreachable
 from tests.support.windows.scripts import ECHO
 from tests.support.windows.targets import connect
-from tests.support.wsman.server import PASSWORD, USER, Server, wsman
-from tests.support.wsman.shells import ACCESS_DENIED, SHELLS_PER_USER, Quotas
+from tests.support.wsman.server import PASSWORD, Server, wsman
+from tests.support.wsman.shells import ACCESS_DENIED, Quotas
 from tests.support.wsman.tls import Authority
 
 
@@ -34,15 +34,6 @@ async def assert_logs_in(server, **fields):
     params = {"text": "x" * 100_000}  # several encrypted parts with CredSSP
     async with connect(server, **fields) as target:
         assert await target.call(ECHO, params) == {"params": params}
-
-
-@pytest.mark.parametrize("fields", [{"password": "wrong"}, {"username": "nobody"}])
-async def test_wrong_credentials_are_tried_once(server, fields):
-    """A second attempt would count towards locking the account."""
-    message = await login_error(server, **fields)
-    assert "refused the login of" in message
-    assert "(auth: ntlm): wrong user name or password" in message
-    assert server.logins == 2  # one NTLM handshake has two requests
 
 
 async def test_basic_over_http_is_rejected_before_connecting(server):
@@ -93,24 +84,10 @@ async def test_https_with_a_private_certificate_authority(tmp_path, authority):
         assert "is for another name" in message
 
 
-async def test_certificate_authentication(tmp_path, authority):
-    certificate, key = authority.certificate(USER)
-    fields = {"auth": "certificate", "https": True, "username": "", "password": ""}
-    files = {"certificate": str(certificate), "private_key": str(key)}
-    with wsman(tmp_path, fake_agent=True, tls=authority.context("127.0.0.1"), methods=()) as server:
-        await assert_logs_in(server, **fields, **files, ca_file=str(authority.file))
-
-
 async def test_credssp_encrypts_messages(tmp_path):
     with wsman(tmp_path, fake_agent=True, methods=("credssp",)) as server:
         await assert_logs_in(server, auth="credssp")
         assert "the server offers only CredSSP" in await login_error(server)
-
-
-async def test_proxy_variables_are_ignored(server, monkeypatch):
-    monkeypatch.setenv("http_proxy", "http://127.0.0.1:9")
-    monkeypatch.setenv("REQUESTS_CA_BUNDLE", "/no/such.pem")
-    await assert_logs_in(server)
 
 
 async def test_closed_port_is_reported(server):
@@ -119,12 +96,6 @@ async def test_closed_port_is_reported(server):
         assert "connection refused by 127.0.0.1:" in await login_error(
             server, port=closed.getsockname()[1]
         )
-
-
-@pytest.mark.parametrize("address", ["::1", "[::1]"])
-async def test_ipv6_address(tmp_path, address):
-    with wsman(tmp_path, fake_agent=True, address="::1") as server:
-        await assert_logs_in(server, address=address)
 
 
 @pytest.mark.parametrize(
@@ -143,12 +114,6 @@ async def test_reports_a_server_that_is_not_winrm(server, reply, message):
 async def test_access_denied_names_the_required_policy(server):
     server.inject("Create", ACCESS_DENIED)
     assert "LocalAccountTokenFilterPolicy" in await login_error(server)
-
-
-async def test_exhausted_quota_is_retried(server, monkeypatch):
-    monkeypatch.setattr("preflight.targets.winrm.link.START_BACKOFF_S", (0, 0, 0))
-    server.inject("Create", SHELLS_PER_USER, times=2)
-    await assert_logs_in(server)
 
 
 async def test_persistently_exhausted_quota_is_named(tmp_path, monkeypatch):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.errors import Reason, TargetError, TargetUnreachable
+from preflight.errors import TargetUnreachable
 from tests.support.windows.targets import connect
 
 
@@ -11,21 +11,4 @@ async def test_start_times_out(fake_server, monkeypatch):
     monkeypatch.setattr("preflight.targets.windows.session.START_S", 0.2)
     with pytest.raises(TargetUnreachable, match=r"PowerShell did not start within 0\.2 s"):
         async with connect(fake_server):
-            pass
-
-
-async def test_constrained_language_mode_is_explained(server):
-    server.machine.install_powershell(
-        "$ExecutionContext.SessionState.LanguageMode = 'ConstrainedLanguage'"
-    )
-    with pytest.raises(TargetError, match=r"restricted .*ConstrainedLanguage.*AppLocker") as caught:
-        async with connect(server):
-            pass
-    assert caught.value.reason is Reason.MISSING_PREREQUISITE
-
-
-async def test_error_includes_the_output_of_a_failed_start(server):
-    server.machine.install("powershell.exe", "echo 'powershell.exe is not recognised' >&2; exit 9")
-    with pytest.raises(TargetUnreachable, match=r"exited with code 9.*is not recognised"):
-        async with connect(server):
             pass

@@ -7,8 +7,6 @@ import os
 import sys
 from pathlib import Path
 
-import pytest
-
 from tests.support.command import Outcome, environment, preflight
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -58,29 +56,6 @@ def run(folder: Path, *flags: str) -> tuple[Outcome, list[dict[str, object]]]:
     env = environment(folder, TMPDIR=os.environ.get("TMPDIR", "/tmp"))
     done = preflight(folder, "apply", "site.yml", "--output", "json", *flags, env=env)
     return done, [json.loads(line) for line in done.out.splitlines()]
-
-
-def reasons(events: list[dict[str, object]]) -> list[object]:
-    return [event.get("reason", "") for event in events if event["type"] == "task_finished"]
-
-
-@pytest.mark.parametrize(
-    ("setting", "flags", "refused"),
-    [
-        (None, (), False),
-        (100_000, (), True),
-        (None, ("--max-message-bytes", "100000"), True),
-        (100_000, ("--max-message-bytes", "400000"), False),
-    ],
-)
-def test_setting_and_flag_bound_both_directions(
-    tmp_path: Path, setting: int | None, flags: tuple[str, ...], refused: bool
-) -> None:
-    write_project(tmp_path, [(200_000, 1), (1, 200_000), (1, 1)], setting)
-    done, events = run(tmp_path, *flags)
-    assert done.code == 0, done.out
-    too_large = "plugin_message_too_large"
-    assert reasons(events) == ([too_large, too_large, ""] if refused else ["", "", ""])
 
 
 def test_size_warning_shows_the_trend(tmp_path: Path) -> None:

@@ -1,13 +1,16 @@
 """The expensive tests of ``../test_content.py``."""
 
+import gzip
 import os
 
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.transfers.staging import staging_name
 from tests.powershell.test_content import pytestmark as pytestmark
 from tests.support.content import CHECKSUM, FILM
 from tests.support.content import web as web
+from tests.support.http_proxy import site
 from tests.support.web_scenarios import disagreements
 
 
@@ -61,3 +64,38 @@ async def test_sync_has_nothing_to_close_without_a_launcher(bench, machine, tmp_
         (tmp_path / "build/show").write_text(content)
         await bench.converge("sync", src="build", dest="C:/Show", app="show")
         assert sum("there is no app 'show'" in line for _, line in bench.output) == warnings
+
+
+async def test_file_copies_from_the_target(bench, machine):
+    args = {"remote_src": r"C:\Share [1]\film", "dest": r"C:\App\day"}
+    with pytest.raises(ModuleError, match="not found on the target"):
+        await bench.check("file", **args)
+    for content in (b"first", FILM):
+        machine.write(args["remote_src"], content)
+        assert (await bench.check("file", **args)).needs_change
+        await bench.apply("file", **args)
+        assert [file.read_bytes() for file in (machine.drive / "App").iterdir()] == [content]
+
+
+async def test_download_unpacks_only_complete_gzip_data(bench, machine, web):
+    with pytest.raises(ModuleError, match="gzip data is incomplete"):
+        await bench.apply("download", url=f"{web.url}/gzip-cut", dest=r"C:\Films\film")
+    assert not list(machine.path(r"C:\Films").glob("*"))
+    await bench.apply("download", url=f"{web.url}/gzip", dest=r"C:\Films\film")
+    assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
+
+
+async def test_download_waits_and_unpacks_several_layers(bench, machine):
+    body = gzip.compress(gzip.compress(gzip.compress(FILM)))
+    with site() as server:
+        server.answers.append(("429 Busy\r\nRetry-After: 1", b""))
+        server.answers += [("200 OK\r\nContent-Encoding: gzip, UTF-8, x-gzip, gzip", body)] * 2
+        await bench.apply("download", url=server.url, dest=r"C:\Films\film")
+    assert [file.read_bytes() for file in machine.path(r"C:\Films").iterdir()] == [FILM]
+
+
+async def test_file_removes_an_abandoned_transfer(bench, machine):
+    machine.write(r"C:\App\film", b"old")
+    machine.write(rf"C:\App\{staging_name('film')}\part", b"new")
+    await bench.converge("file", dest=r"C:\App\film", content="old")
+    assert os.listdir(machine.drive / "App") == ["film"]

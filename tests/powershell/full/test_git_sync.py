@@ -10,7 +10,7 @@ from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningError
 from tests.powershell.test_git_sync import DEFAULTS, SYNC, git
 from tests.powershell.test_git_sync import pytestmark as pytestmark
-from tests.support.folders import write_tree
+from tests.support.folders import read_tree, write_tree
 from tests.support.lfs import pointer_to
 
 
@@ -103,3 +103,24 @@ async def test_clones_updates_cleans_and_switches_refs(bench, tmp_path):
     await sync(SUBMODULES="true")
     assert (dest / "theme/a.txt").read_text() == "two"
     assert len(warnings) == 4
+
+
+async def test_keeps_a_copy_of_the_local_edits_that_it_discards(bench, tmp_path):
+    source, dest = tmp_path / "source", tmp_path / "it's here"
+
+    def commit(name):
+        write_tree(source, {name: b"theirs"})
+        git(source, "add", ".")
+        git(source, "commit", "-qm", name)
+
+    git(tmp_path, "init", "-q", "-b", "main", source)
+    commit("page")
+    git(tmp_path, "clone", "-q", source, dest)
+    commit("é b")
+    edits = {"page": b"edited", "é b": b"untracked"}
+    write_tree(dest, edits)
+    inputs = {**DEFAULTS, "REPO": str(source), "DEST": str(dest)}
+    env = {f"SYNC_{name}": value for name, value in inputs.items()}
+    await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
+    assert [(dest / name).read_text() for name in edits] == ["theirs", "theirs"]
+    assert read_tree(dest / ".git/preflight-discarded/1") == edits

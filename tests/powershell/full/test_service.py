@@ -15,3 +15,9 @@ async def test_creates_changes_and_removes_a_service(bench, machine):
     }
     await bench.converge("service", name="Player", ensure="absent")
     assert machine["services"] == {"Other": RUNNING}
+
+
+async def test_shows_dependent_services_that_stop_too(bench, machine):
+    machine["services"] = {"Player": {**RUNNING, "dependents": ["Other"]}, "Other": RUNNING}
+    changes = await bench.converge("service", name="Player", state="stopped")
+    assert changes == ["Player (state): Running -> Stopped", "Other (state): Running -> Stopped"]

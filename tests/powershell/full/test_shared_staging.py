@@ -19,3 +19,11 @@ async def test_upload_goes_on_after_the_same_change(team):
 
 async def test_abandoned_upload_goes(team):
     await shared_staging.check_abandoned_upload_goes(team)
+
+
+async def test_overtaken_upload_undoes_nothing(team):
+    await shared_staging.check_overtaken_upload_undoes_nothing(team)
+
+
+async def test_new_files_come_first(team):
+    await shared_staging.check_new_files_come_first(team)

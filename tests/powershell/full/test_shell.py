@@ -77,3 +77,19 @@ async def test_a_program_in_a_script_fails_with_its_likely_cause(bench, stream):
     script = f"sh -c 'echo Access denied >&{stream}; echo See the manual >&2; exit 3'"
     with pytest.raises(ModuleError, match=r"^Access denied \(the script ended with exit code 3\)$"):
         await bench.apply("powershell", script=script)
+
+
+@pytest.mark.parametrize(
+    ("args", "message"),
+    [
+        ({"cmd": "no-such-program"}, "executable 'no-such-program' not found"),
+        ({"cmd": "sh", "working_dir": "/no/such"}, "working_dir"),
+        (
+            {"cmd": "sh", "args": ["-c", "cat; echo too bad >&2; exit 3"]},
+            r"too bad \(sh ended with exit code 3\)",
+        ),
+    ],
+)
+async def test_reports_the_cause_of_a_failure(bench, args, message):
+    with pytest.raises(ModuleError, match=message):
+        await bench.apply("shell", **args)

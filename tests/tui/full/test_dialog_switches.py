@@ -55,3 +55,14 @@ async def test_an_apply_waits_for_the_machine_that_is_off(tmp_path, monkeypatch)
             assert not ui.app.over
             await ui.press("ctrl+c", "y")
             await ui.until(lambda: ui.app.over)
+
+
+async def test_read_only_holds_for_one_script(museum):
+    async with open_app(museum, (80, 24)) as ui:
+        await ui.press("down", "!", "w", "enter", "o")
+        await ui.sees("Run a read-only script")
+        await ui.press("R", "!", "w", "enter", "y")
+    assert museum.started == [
+        ["exec", "--become", "--read-only", "-t", "lobby-02", "--", "w"],
+        ["exec", "-t", "lobby-02", "--", "w"],
+    ]

@@ -11,7 +11,7 @@ import pytest
 from preflight_tui.console.app import ConsoleApp
 from tests.support.command import preflight
 from tests.tui.harness import open_app
-from tests.tui.test_fix import PLAYBOOK, start, succeeds
+from tests.tui.test_fix import PLAYBOOK, edit_another_file, start, succeeds
 from tests.tui.test_fix import editor as editor
 
 FIXED = PLAYBOOK.replace("exit 3", "exit 0")
@@ -124,3 +124,44 @@ async def test_a_halted_rollout_goes_on_by_the_same_apply(editor):
         await ui.press("enter")
         await succeeds(ui)
         assert ui.app.store.waves.plan is not None
+
+
+@pytest.mark.usefixtures("editor")
+async def test_the_diff_of_a_variables_file_shows_no_password(monkeypatch):
+    config = Path("preflight.yml").read_text() + "\nvars: {cms_password: hunter2-long}\n"
+    edit_another_file(monkeypatch, "preflight.yml", config)
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await start(ui, "apply")
+        await ui.sees("E edit")
+        await ui.press("E")
+        await ui.sees("Continue with this edit?", "preflight.yml  changed", "lines not shown")
+        assert "hunter2" not in ui.text
+
+
+async def test_a_step_of_a_built_in_action_opens_where_the_action_is_used(editor):
+    inputs = "{repo: /nonexistent/site.git, dest: copy}"
+    text = f"name: Site\ntasks:\n  - {{uses: preflight/linux-git-sync, with: {inputs}}}\n"
+    Path("site.yml").write_text(text)
+    editor.texts = [text]
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await start(ui, "apply")
+        await ui.press("E")
+    assert editor.opened == ["site.yml:3"]
+
+
+@pytest.mark.parametrize("key", ["R", "r"])
+async def test_after_a_source_file_was_fixed_no_retry_starts_only_to_be_refused(editor, key):
+    Path("word.txt").write_text("wrong")
+    Path("site.yml").write_text(
+        "tasks:\n"
+        "  - {name: Copy, file: {src: word.txt, dest: copy.txt}}\n"
+        "  - {name: Read, shell: {script: grep right copy.txt}}\n"
+    )
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await start(ui, "apply")
+        Path("word.txt").write_text("right")
+        await ui.press(key)
+        await ui.sees("Apply again: the whole playbook, on alpha")
+        await ui.press("y")
+        await succeeds(ui)
+    assert len(list(Path(".preflight/runs").glob("*/events.ndjson"))) == 2

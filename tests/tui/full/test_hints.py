@@ -3,7 +3,7 @@
 from textual.screen import ModalScreen
 
 from preflight_tui.console.interface import Options
-from preflight_tui.console.screens.dialogs import ChoiceDialog
+from preflight_tui.console.screens.dialogs import ChoiceDialog, TextDialog
 from preflight_tui.console.screens.help import HelpDialog
 from preflight_tui.console.screens.sudo import SudoDialog
 from preflight_tui.views.run_screens.sudo_question import QuestionText
@@ -51,3 +51,23 @@ async def test_a_row_of_the_help_acts_only_where_its_key_applies():
         await ui.press("ctrl+c", "?")
         await ui.click("C, y")
         await ui.sees("Cancelling")
+
+
+async def test_a_short_error_gets_a_small_dialog_whose_text_is_no_hint():
+    async with open_app(FixedHome("fleet-3", Options())) as ui:
+        dialog = TextDialog("Failed", [[("esc close@dialog.close", "error")]] * 3)
+        await ui.app.push_screen(dialog)
+        await ui.sees("Failed")
+        await ui.click("esc close@")
+        assert ui.app.screen is dialog
+        assert dialog.query_one("#lines").outer_size.height == 5
+
+
+async def test_only_the_hint_in_a_notification_presses_a_key():
+    async with open_app(FixedHome("fleet-3", Options())) as ui:
+        for text, marks in [("forged", 1), ("press esc", 0)]:
+            ui.app.home.choices.marked = {ui.app.screen.selected}
+            ui.app.home.jobs.say_busy("[keys='nav.back']forged[/]")
+            await ui.sees("[keys='nav.back']forged[/] Wait")
+            await ui.click(text)
+            assert len(ui.app.home.choices.marked) == marks

@@ -3,16 +3,22 @@
 from __future__ import annotations
 
 import asyncio
+import shutil
 from pathlib import Path
+
+import pytest
 
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.interface import Options
 from screenshots.home_scenes import FixedHome
+from tests.support import probe_plugin
 from tests.support.command import preflight
 from tests.support.waiting import default_timeout
 from tests.tui.harness import open_app
+from tests.tui.terminal import ROOT
 from tests.tui.test_home import PLAYBOOK, home
 from tests.tui.test_home import listener as listener
+from tests.tui.test_wall import add_screenshot
 
 
 async def test_refresh_can_be_stopped_and_shows_reachability(listener):
@@ -144,3 +150,69 @@ async def test_a_playbook_lists_its_own_tasks_and_their_steps_on_request():
         assert ui.text.count("Bow") == 2
         await ui.press("-")
         assert "Bow" not in ui.text
+
+
+async def test_nothing_is_contacted_or_started_until_asked(listener):
+    add_screenshot(Path.cwd(), "here")
+    add_screenshot(Path.cwd(), "far")
+    Path("plugins").mkdir()
+    plugin = Path("plugins/preflight-plugin-bad")
+    plugin.write_text("#!/bin/sh\ntouch started\necho no licence >&2\nexit 3\n")
+    plugin.chmod(0o755)
+    shutil.copy(ROOT / "plugins/preflight-plugin-slow_probe", "plugins")
+    Path("site.yml").write_text("tasks: [{name: one, module: bad}]")
+    async with home() as ui:
+        await ui.sees("Screen", "▀")
+        await ui.press("down", "up", "m", "escape", "enter", "escape", "4", "enter", "2")
+        await ui.sees("were not validated")
+        await ui.press("3")
+        await ui.sees("not started")
+        assert not Path("started").exists()
+        with pytest.raises(BlockingIOError):
+            listener.accept()
+        await ui.press("i")
+        await ui.sees("✗ failed", "stderr     no licence")
+        assert Path("started").exists()
+        await ui.press("down", "i")
+        await ui.sees("✓ ready", "protocol   2", "cancel", "seconds")
+
+
+async def test_the_apply_of_a_review_asks_for_a_withheld_variable():
+    saving = (
+        "handle.put_file('" + str(Path.cwd()) + "/page', args['pin'].encode()) or ApplyResult()"
+    )
+    task = {"module": "probe", "params": {"pin": "{{ door }}", "apply": saving}}
+    schema = 'params_schema = {"properties": {"pin": {"writeOnly": True}}}'
+    probe_plugin.write(Path.cwd(), task, declarations=schema)
+    async with home() as ui:
+        ui.app.start_run(["apply", "--review", "site.yml", "-t", "here", "--var=door=wren"])
+        await ui.sees("0 of 1 change")
+        await ui.press("a", "A")
+        await ui.sees("door=******")
+        await ui.press("y")
+        await ui.sees("Value of the secret variable door")
+        await ui.press(*"wren", "enter")
+        await ui.until(lambda: Path("page").exists() and ui.app.store.grid.finished)
+    assert Path("page").read_text() == "wren"
+    files = [path for path in Path(".preflight").rglob("*") if path.is_file()]
+    assert [path for path in files if b"wren" in path.read_bytes()] == []
+
+
+async def test_escape_at_a_secret_prompt_starts_no_run():
+    async with home() as ui:
+        ui.app.start_run(["apply", "site.yml", "-t", "here", "--secret-var=page"])
+        await ui.sees("Value of the secret variable page")
+        await ui.press("x", "escape")
+        await ui.until(lambda: not ui.app.jobs.activities)
+        await ui.sees("Machines (2)", "not contacted yet")
+        assert (ui.app.at_home, ui.app.jobs.answers) == (True, {})
+    assert not Path(".preflight/runs").exists()
+
+
+async def test_escape_stops_an_apply_that_has_started_but_is_not_displayed_yet():
+    Path("site.yml").write_text("tasks: [{shell: {cmd: sleep, args: ['100']}}]")
+    app = ConsoleApp(on_open=lambda _: app.call_next(app.action_step_back))
+    async with home(app) as ui:
+        app.start_run(["apply", "site.yml", "-t", "here"])
+        await ui.until(lambda: not app.at_home and app.store.grid.finished)
+        assert app.store.grid.finished.exit_code == 130

@@ -7,6 +7,7 @@ import pytest
 from textual.events import Paste
 
 from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.feed.history import earlier_commands
 from preflight_tui.demo import fleet
 from preflight_tui.demo.launcher import Player
 from tests.tui.harness import open_app
@@ -213,3 +214,34 @@ async def test_a_review_whose_check_failed_does_not_say_that_nothing_would_chang
         await ui.press("a", "V")
         await ui.sees("the check is incomplete")
         assert "Nothing would change" not in ui.text
+
+
+async def test_the_prompt_for_variables_lists_them_without_secrets(monkeypatch):
+    monkeypatch.setenv("DOOR", "hunter2")
+    hosts = "{name: alpha, transport: local, vars: {hall: east}}, {name: beta, transport: local}"
+    Path("preflight.yml").write_text(f"inventory: {{hosts: [{hosts}]}}")
+    variables = "version: '1.4', db: {password: hunter2}, door: '{{ env.DOOR }}'"
+    Path("site.yml").write_text(f"vars: {{{variables}}}\ntasks: [file: {{dest: a, content: b}}]")
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await ui.press("2", "$")
+        await ui.sees("Variables of site.yml", "1.4", "db.password", "(differs by machine)")
+        assert "hunter2" not in ui.text
+        await ui.press("escape")
+        await ui.sees("2 of 2")
+
+
+async def test_earlier_commands_come_back_unless_they_have_a_secret(tmp_path):
+    Path("key").write_text("hunter2hunter2")
+    for script in ("echo {{ x }}", "echo hunter2hunter2"):
+        command = ["exec", "-t", "alpha", "--secret-var=key=@key", "--", script]
+        subprocess.run([*PYTHON, "--no-ui", *command], check=True, capture_output=True)
+    assert earlier_commands(tmp_path) == ["echo {{ x }}"]
+    async with open_app(ConsoleApp(), (160, 45)) as ui:
+        await ui.press("!", *"draft", "up", "up", "down")
+        await ui.sees("run on alpha: draft")
+        await ui.press("up", "enter")
+        await ui.sees("echo {{ x }} on alpha")
+        await ui.press("y")
+        await ui.sees("FINISHED")
+        await ui.press("1")
+        assert "defined in" not in ui.text

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import shutil
+
+import pytest
+
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.interface import Options
 from preflight_tui.console.screens.dialogs import ChoiceDialog
@@ -93,3 +97,90 @@ async def test_two_keys_step_through_the_tabs_that_show(console):
         assert await visited(ui, ">>>><") == ["output", "summary", "review", "run", "review"]
     async with open_app(FixedHome("museum", Options())) as ui:
         assert await visited(ui, "><<") == ["playbooks", "targets", "changes"]
+
+
+async def test_escape_passes_over_a_run_that_was_removed():
+    failed, green = write_run("failed", "failures"), write_run("green", "green")
+    async with open_app(FixedHome("museum", Options())) as ui:
+        for folder in (failed, green):
+            ui.app.show_run(folder)
+            await ui.press()
+            await ui.sees("FINISHED")
+        shutil.rmtree(failed)
+        await ui.press("escape")
+        assert ui.app.at_home
+
+
+@pytest.mark.parametrize(
+    ("argv", "returns_to_the_run"),
+    [(["apply", "command.yml"], True), (["retry"], False), (["apply", "--reviewed", "x"], False)],
+)
+async def test_a_run_that_continues_another_takes_its_place(argv, returns_to_the_run):
+    failed, green = write_run("failed", "failures"), write_run("green", "green")
+
+    async def run_child(_argv):
+        return green
+
+    async with open_app(FixedHome("museum", Options())) as ui:
+        ui.app.show_run(failed)
+        await ui.sees("FINISHED")
+        ui.app.jobs.run_child = run_child
+        ConsoleApp.start_run(ui.app, argv)
+        await ui.until(lambda: ui.app.options.run_id == "green" and not ui.app.jobs.activities)
+        await ui.press("escape")
+        assert ui.app.at_home != returns_to_the_run
+        assert ui.app.options.run_id == ("failed" if returns_to_the_run else "green")
+
+
+@pytest.mark.parametrize(
+    ("scene", "key", "tabs"),
+    [
+        ("no-plugins", "1", "1 Run   2 Output   6 Summary   < > switch"),
+        ("no-plugins", "3", "2 Output   3 Plugins   6 Summary"),
+        ("running", "1", "1 Run   2 Output   3 Plugins ✓3   4 Capabilities   5 Wire   6 Summary"),
+        ("running", "8", "1 Run  8 All machines  3 Plugins"),
+        ("plugins", "1", "Plugins ✗"),
+    ],
+)
+async def test_tabs_are_those_with_content_and_the_current_one(console, scene, key, tabs):
+    async with console(scene_lines(scene), size=(80, 24), keys=(key,)) as ui:
+        line = ui.text.splitlines()[2]
+        assert tabs in line
+        assert ("4 Cap" in line) == (scene != "no-plugins")
+
+
+async def test_tabs_and_keys_are_clickable(console):
+    async with console(scene_lines("review"), size=(80, 24), user_keys={"help": "f2"}) as ui:
+        await ui.sees("1 Run   2 Output   6 Summary   V Review")
+        await ui.click("Review")
+        await ui.sees("What would change")
+        await ui.click("Summary")
+        assert ui.app.screen.TAB == "summary"
+        await ui.click("help")
+        await ui.sees("Keyboard shortcuts")
+        await ui.click_at(0, 0)
+        assert ui.app.screen.TAB == "summary"
+
+
+@pytest.mark.parametrize(("key", "cancelled"), [("c", "web-002/t05"), ("C", "")])
+async def test_y_confirms_the_narrowest_answer(console, key, cancelled):
+    async with console(scene_lines("running"), keys=(key,)) as ui:
+        await ui.sees(f"{key} or y  Cancel")
+        await ui.press("y")
+        await ui.until(lambda: ui.feed.cancels)
+        assert ui.feed.cancels == [(cancelled, False)]
+
+
+async def test_the_footer_says_how_many_machines_a_check_takes():
+    async with open_app(FixedHome("museum", Options())) as ui:
+        await ui.sees("c check one", "v screens  m menu  ␣ mark  ? help  q quit")
+        await ui.pilot.resize_terminal(100, 24)
+        await ui.sees("a mark all")
+        await ui.press("a")
+        await ui.sees("c check 17")
+
+
+async def test_the_arrows_move_on_after_a_target_is_cancelled(console):
+    async with console(scene_lines("running"), keys=("c", "t", "down")) as ui:
+        await ui.until(lambda: ui.feed.cancels == [("web-002", False)])
+        assert ui.app.selection.selected == "web-003"

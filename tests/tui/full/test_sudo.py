@@ -13,7 +13,12 @@ from preflight_tui.console.home.health import check_health
 from tests.support.command import environment, preflight
 from tests.support.ssh_fixtures import servers as servers
 from tests.support.sshd import PASSWORD
-from tests.support.sudo_project import files_with_password, store_old_password, write_project
+from tests.support.sudo_project import (
+    files_with_password,
+    remove_keys,
+    store_old_password,
+    write_project,
+)
 from tests.tui.harness import open_app
 from tests.tui.test_sudo import answer, exit_code
 from tests.tui.test_sudo import project as project
@@ -106,3 +111,64 @@ async def test_a_refresh_tries_no_capture_after_sudo_has_refused_its_password(se
             order = Order(target=name, kind="health", with_picture=True)
             assert not (await ui.app.home.live.refresher.carry_out(order)).error
     assert [*Gallery.of_project(project).read()] == ["free"]
+
+
+async def test_a_session_asks_once_and_keeps_the_password_in_no_file(servers, project):
+    write_project(project, servers.isolated(), one="asks", two="asks", free="free")
+    async with open_app(ConsoleApp()) as ui:
+        ui.app.start_run(["exec", "--become", "--target=all", "--", "id"])
+        await ui.sees("sudo needs a password on one, two.")
+        assert "login password" not in ui.text
+        await answer(ui, "wrong")
+        await ui.sees("refused the password")
+        await answer(ui, PASSWORD)
+        assert await exit_code(ui) == 0
+        assert await exit_code(ui, "apply", "site.yml", "--processes=2") == 0
+    assert files_with_password(project) == []
+
+
+async def test_a_session_asks_for_each_login_until_a_password_is_shared(servers, project):
+    server = servers.isolated()
+    write_project(project, server, one="asks", two="plain", three="asks")
+    remove_keys(project, server)
+    command = "exec", "--target=all", "--concurrency=1", "--fail-fast", "--", "id"
+    async with open_app(ConsoleApp()) as ui:
+        ui.app.start_run(list(command))
+        await ui.sees("one needs the login password of asks@", server.host_key.get_fingerprint())
+        await answer(ui, PASSWORD)
+        await ui.sees("two needs the login password of plain@")
+        await ui.click("Use it for all machines")
+        await answer(ui, PASSWORD)
+        assert await exit_code(ui) == 0
+        assert await exit_code(ui, *command) == 0
+    assert files_with_password(project) == []
+
+
+async def test_a_new_playbook_is_valid_and_overwrites_nothing(project, monkeypatch):
+    monkeypatch.setattr("preflight_tui.console.home.session.open_editor", lambda *_: None)
+    async with open_app(ConsoleApp()) as ui:
+        await ui.sees("n add")
+        await ui.press("2")
+        await ui.sees("N creates a playbook", "N new")
+        await ui.press("N", *"no", "enter")
+        await ui.sees("no.yml", "✓ valid")
+        (project / "no.yml").write_text("tasks: []\n")
+        await ui.press("N", *"no", "enter")
+        await ui.sees("Cannot create no.yml")
+    assert (project / "no.yml").read_text() == "tasks: []\n"
+
+
+async def test_a_refresh_that_was_asked_for_gets_the_typed_login_password(servers, project):
+    server = servers.isolated()
+    write_project(project, server, one="asks")
+    remove_keys(project, server)
+    (project / "site.yml").write_text(
+        "targets: all\ntasks: [{debug: {msg: hello}}]\nhealth: [{shell: {cmd: id}}]"
+    )
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        await ui.sees("Machines (1)")
+        await ui.press("r")
+        await ui.sees("one needs the login password")
+        await answer(ui, PASSWORD)
+        await ui.sees("1 healthy")
+    assert files_with_password(project) == []

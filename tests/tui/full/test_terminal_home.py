@@ -1,11 +1,20 @@
-"""The expensive tests of ``../test_terminal_home.py``."""
+"""The home screen in a real terminal, driven by keys alone."""
 
 from __future__ import annotations
 
+import os
+import shutil
+import signal
+import subprocess
+
+import pytest
+
 from preflight.history.target_history import summary_path
+from preflight_tui.console.terminal import RESTORE
 from tests.support.waiting import wait_until
-from tests.tui.terminal import PYTHON, record, tmux
-from tests.tui.test_terminal_home import pytestmark as pytestmark
+from tests.tui.terminal import PYTHON, on_pty, record, tmux
+
+pytestmark = pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")
 
 # An editor that appends a slow task, which needs a secret.
 EDITOR = """\
@@ -64,3 +73,13 @@ def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
         terminal.assert_restored()
     assert record(folder)[-1]["status"] == "cancelled"
     assert not any(b"sesame" in path.read_bytes() for path in folder.rglob("*") if path.is_file())
+
+
+def test_the_terminal_is_restored_after_the_home_screen_is_killed(tmp_path):
+    (tmp_path / "preflight.yml").write_text("inventory:")
+    with on_pty(PYTHON, tmp_path, env={"XDG_STATE_HOME": str(tmp_path)}) as terminal:
+        terminal.sees("The inventory has no hosts")
+        child = subprocess.check_output(["pgrep", "-P", str(terminal.process.pid)])
+        os.kill(int(child), signal.SIGKILL)
+        assert terminal.wait() == 128 + signal.SIGKILL
+        assert RESTORE.rstrip() in terminal.data

@@ -1,12 +1,14 @@
 """The expensive tests of ``../test_wall.py``."""
 
 import asyncio
+import json
 from datetime import datetime
 
 import pytest
 
 from preflight.errors import Reason
 from preflight.records.last_seen import LastSeenRecorder
+from preflight_tui.console.home.wall_tile import Tile
 from tests.tui.test_wall import MORNING, add_screenshot, wall
 from tests.tui.test_wall import project as project
 
@@ -129,3 +131,20 @@ async def test_the_preview_catches_up_when_the_wall_closes(project):
         await ui.app.home.assessed()
         await ui.press("escape")
         await ui.sees("─ Screen ")
+
+
+async def test_tiles_are_of_one_size_when_the_width_does_not_divide(project):
+    async with wall() as ui:
+        await ui.pilot.resize_terminal(83, 24)
+        await ui.after(0)
+        await ui.until(lambda: [t.region.width for t in ui.app.screen.query(Tile)] == [41] * 4)
+
+
+@pytest.mark.parametrize(("size", "lines"), [((160, 90), 11), ((90, 160), 19)])
+async def test_a_tile_is_no_taller_than_its_picture_needs(project, size, lines):
+    hosts = [{"name": name, "transport": "local"} for name in ("lobby", "shop")]
+    (project / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    add_screenshot(project, "lobby", size)
+    async with wall() as ui:
+        await ui.until(lambda: sum("▀" in line for line in ui.text.splitlines()) == lines)
+        assert [tile.size.height for tile in ui.app.screen.query(Tile)] == [lines, lines]

@@ -11,24 +11,50 @@ import time
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from PIL import Image
 
 from preflight.errors import Reason
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.records.run_folders import list_runs
 from preflight_tui.console.app import ConsoleApp
+from screenshots.fleet_scenes import NOW, ago
 from tests.e2e.rollouts import test_browser_health as browser
 from tests.support.command import preflight
 from tests.support.processes import alive, sleepers, unique_duration
+from tests.support.sshd import sshd, sshd_skip_reason
 from tests.support.tcp_proxy import proxy
 from tests.support.waiting import wait_until
 from tests.support.x11 import x_server
 from tests.tui.harness import open_app
 from tests.tui.terminal import PYTHON, on_pty, tmux
+from tests.tui.test_home_live import break_down
 from tests.tui.test_wall import add_screenshot, wall
 from tests.tui.test_wall import project as project
-from tests.tui.test_wall_health import server as server
-from tests.tui.test_wall_health import settle, write_inventory
+from tests.tui.test_wall_health import settle
+
+
+@pytest.fixture
+def server():
+    """An SSH server whose sessions can see the test's X server."""
+    if reason := sshd_skip_reason():
+        pytest.skip(reason)
+    with sshd(isolated=False) as running:
+        yield running
+
+
+def write_inventory(folder, server, display):
+    host = {
+        "name": "lobby",
+        "address": server.address,
+        "port": server.port,
+        "username": server.me,
+        "private_key": str(server.key_file),
+        "known_hosts_file": str(server.known_hosts()),
+        "vars": {"screenshot_display": display},
+    }
+    (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
+
 
 PLAYBOOK = """\
 targets: all
@@ -182,3 +208,46 @@ def test_an_error_page_in_chromium_is_marked_and_cleared_without_a_key(tmp_path,
         assert browser.shows_the_broken_page(screen, has_text=True)
         serve(200, browser.EXHIBIT)
         wait_until(lambda: "✓ lobby" in terminal.text, timeout_s=90)
+
+
+async def test_the_apps_and_all_playbooks_share_one_login(project, server):
+    write_inventory(project, server, "")
+    for name in ("site", "films"):
+        check = f"[{{shell: {{script: echo {name} >> {project}/checks}}}}]"
+        Path(f"{name}.yml").write_text(f"targets: lobby\ntasks: {check}\nhealth: {check}")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("r")
+        await ui.sees("LIVE", "1 healthy")
+        assert not ui.app.home.apps["lobby"].error
+    assert sorted(Path("checks").read_text().split()) == ["films", "site"]
+    assert (server.folder / "sshd.log").read_text().count("Accepted publickey") == 1
+
+
+@pytest.mark.parametrize("keys", [["!"], ["enter"], ["v", "!"], ["v", "S"]], ids="".join)
+async def test_a_machine_that_was_acted_on_stays_selected_on_home_and_the_wall(project, keys):
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        home, machines = ui.app.home, ui.app.screen
+        home.live.capture = lambda _name, **_: asyncio.Event().wait()
+        await ui.sees("lobby")
+        await ui.press(*keys)
+        ui.app.pop_screen()  # as the start of a run does
+        if ui.app.screen is not machines:
+            ui.app.pop_screen()
+        await ui.until(lambda: ui.app.screen is machines)
+        break_down(home, "shop", "dark")
+        assert machines.selected == "lobby"
+        await ui.press("v")
+        assert ui.app.screen.selected == "lobby"
+
+
+async def test_two_ages_on_a_tile_never_read_as_one(project):
+    add_screenshot(project, "lobby")
+    async with wall(lambda _name, **_: asyncio.Event().wait()) as ui:
+        break_down(ui.app.home, "lobby", "", "healthy")
+        ui.app.home.now = lambda: NOW.timestamp() + 60
+        shot = replace(ui.app.home.shots["lobby"], taken_at=ago(-1))
+        ui.app.home.gallery.add(shot, ui.app.home.gallery.image_path("lobby").read_bytes())
+        await ui.press("enter")
+        for width, label in ((28, "healthy 1m · image now"), (27, "healthy 1m ━")):
+            await ui.pilot.resize_terminal(width, 24)
+            await ui.sees(label)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import signal
 import time
 from pathlib import Path
 
@@ -33,13 +32,11 @@ from tests.support.fake_plugin import (
     FakePlugin,
     after_handshake,
     answer,
-    close,
     eof,
     exit_with,
     frame,
     gate,
     is_alive,
-    kill,
     note,
     open_gate,
     output,
@@ -181,33 +178,6 @@ def test_highest_common_version_is_picked() -> None:
     assert read_handshake(answered, path="p", versions=(2, 4)).protocol_version == 3
 
 
-@pytest.mark.parametrize(
-    "first",
-    [
-        handshake(protocol_version=3, min_protocol_version=None),  # the host detects the mismatch
-        frame({"id": 1, "error": {"code": -32010, "message": "this side v3-v3, peer v2-v2"}}),
-        frame({"id": 1, "error": {"code": -32010, "message": "unsupported"}}),
-        frame({"id": 1, "error": {"code": -1, "message": "protocol v3 is needed, host has v2"}}),
-    ],
-)
-@in_loop
-async def test_retries_with_version_3(tmp_path: Path, first: bytes) -> None:
-    again = handshake(protocol_version=3, min_protocol_version=None)
-    starts = [
-        [read(), write(first), eof()],
-        after_handshake(read(), write(R2), eof(), handshake=again),
-    ]
-    plugin = FakePlugin(tmp_path, "demo", starts)
-    harness = PluginHarness()
-    async with harness.open():
-        await harness.check(plugin)
-    offers = [line["params"] for line in plugin.lines if line["method"] == "initialize"]
-    versions = [(offer["min_protocol_version"], offer["protocol_version"]) for offer in offers]
-    assert versions == [(2, 2), (3, 3)]
-    assert [event.protocol_version for event in harness.of(PluginReady)] == [3]
-    assert [event.how for event in harness.of(PluginStopped)] == ["closed", "closed"]
-
-
 @in_loop
 async def test_failed_retry_is_reported_once(tmp_path: Path) -> None:
     rejection = frame({"id": 1, "error": {"code": -32010, "message": "host 2, plugin 3"}})
@@ -243,19 +213,6 @@ async def test_unknown_capabilities_and_members_are_kept_and_not_negotiated(
     (ready,) = harness.of(PluginReady)
     assert ready.capabilities.plugin == ["batch", "zz"]
     assert ready.capabilities.negotiated == []
-
-
-@pytest.mark.parametrize("listed", ["batch", 7, {"a": 1}])
-@in_loop
-async def test_ignores_non_list_capabilities(tmp_path: Path, listed: object) -> None:
-    first = handshake(capabilities=listed)
-    plugin = write_fake_plugin(
-        tmp_path, *after_handshake(read(), write(R2), read(), handshake=first)
-    )
-    harness = PluginHarness()
-    async with harness.open():
-        await harness.check(plugin)
-    assert harness.of(PluginReady)[0].capabilities.plugin == []
 
 
 @pytest.mark.parametrize("name", ["other", None, 7, "x" * 100_000])
@@ -345,37 +302,6 @@ async def test_accepts_a_response_that_arrived_during_a_host_stall(tmp_path: Pat
         wait_until(lambda: "answered" in plugin.notes)  # blocks the event loop
         await advance_clock(harness.settings.init_timeout)
         assert not (await checking).needs_change
-
-
-@pytest.mark.parametrize(
-    ("actions", "expected"),
-    [
-        ([exit_with(0)], ("exited (status 0) before responding to initialize",)),
-        ([read(), exit_with(0)], ("exited (status 0) before responding to initialize",)),
-        (
-            [stderr(b"ImportError: no module foo\n"), exit_with(3)],
-            ("status 3", "ImportError: no module foo"),
-        ),
-        ([kill(signal.SIGKILL)], ("killed by SIGKILL before responding to initialize",)),
-        ([close(1), sleep(60)], ("closed its stdout before responding to initialize",)),
-        ([close(0), close(1), sleep(60)], ("closed its stdout before responding to initialize",)),
-    ],
-)
-@in_loop
-async def test_reports_an_exit_before_the_handshake(
-    tmp_path: Path,
-    monkeypatch: pytest.MonkeyPatch,
-    actions: list[Action],
-    expected: tuple[str, ...],
-) -> None:
-    if close(1) in actions:  # the plugin never exits
-        monkeypatch.setattr("preflight.plugins.timeouts.EXIT_S", 0.1)
-
-    failure = await start_failure(tmp_path, *actions)
-    assert failure.reason is Reason.PLUGIN_START
-    for fragment in expected:
-        assert fragment in failure.message
-    assert "Traceback" not in failure.message
 
 
 @pytest.mark.parametrize(

@@ -5,13 +5,13 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from preflight.events import Diagnostic, PluginFailed, PluginReady, PluginSpawned, PluginStopped
+from preflight.events import Diagnostic, PluginFailed, PluginSpawned, PluginStopped
 from preflight.events.bus import Bus
 from preflight.plugins.discovery import SearchDirectory, discover
 from preflight.plugins.inspection import Inspector
 from preflight.project.settings import Settings
 from tests.support.events import Recorder
-from tests.support.waiting import default_timeout, yield_to_loop
+from tests.support.waiting import default_timeout
 
 PLUGINS = Path(__file__).parents[3] / "plugins"
 SILENT = "#!/bin/sh\nexec sleep 600\n"
@@ -22,23 +22,6 @@ def create_inspector(*folders: Path) -> tuple[Inspector, Recorder]:
     directories = [SearchDirectory(folder=folder, source="test") for folder in folders]
     discovery = discover(directories, builtins=())
     return Inspector(discovery, emit=bus.emit, settings=Settings(init_timeout=60)), Recorder(bus)
-
-
-async def test_reports_capabilities_and_stops_the_plugin() -> None:
-    inspector, events = create_inspector(PLUGINS)
-    async with default_timeout(), inspector:
-        inspector.start("slow_probe")
-        inspector.start("slow_probe")
-        ready = await events.wait_for(PluginReady)
-        stopped = await events.wait_for(PluginStopped)
-        assert (ready.plugin, ready.target) == ("slow_probe", "")
-        assert ready.capabilities.negotiated
-        assert (stopped.how, stopped.exit_code) == ("closed", 0)
-        while len(events.of(PluginSpawned)) < 2:  # the first inspection may still be finishing
-            inspector.start("slow_probe")
-            await yield_to_loop()
-        await events.wait_for(PluginStopped, lambda event: event.pid != stopped.pid)
-    assert len(events.of(PluginSpawned)) == 2
 
 
 async def test_reports_an_unusable_plugin(tmp_path: Path) -> None:

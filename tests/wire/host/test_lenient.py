@@ -17,7 +17,6 @@ from tests.support.fake_plugin import (
     output,
     read,
     request,
-    sleep,
     write,
     write_fake_plugin,
 )
@@ -92,25 +91,6 @@ async def test_unknown_id_warning_names_the_expected_id(tmp_path: Path) -> None:
     assert "not pending (check has id 2)" in harness.warnings("protocol_violation")[0]
 
 
-@pytest.mark.parametrize("id", ["2", 7, 0, -2])
-@in_loop
-async def test_unknown_id_fails_the_pending_call(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, id: int | str
-) -> None:
-    monkeypatch.setattr("preflight.plugins.rpc.peer.UNKNOWN_ID_WAIT_S", 0.1)
-
-    misaddressed = write(record(id=id, result={"needs_change": True}))
-    plugin = write_fake_plugin(
-        tmp_path, *after_handshake(read(), misaddressed, read(), write(R3), read())
-    )
-    harness = PluginHarness()
-    async with harness.open():
-        failure = await harness.failure(plugin)
-        await harness.check(plugin, "two")
-    assert failure.reason is Reason.PLUGIN_PROTOCOL
-    assert f"has the unknown id {id!r}; expected 2" in failure.message
-
-
 @in_loop
 async def test_unknown_id_fails_the_handshake(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -141,21 +121,6 @@ async def test_accepts_frames_after_stray_text(tmp_path: Path, text: bytes) -> N
     assert harness.lines == ["one"]
     noise = harness.warnings("stdout_noise")
     assert noise == [f"printed on stdout, not stderr: {text.decode()}"] * 3
-
-
-@pytest.mark.parametrize("text", [b"", b"INFO ", b'{"n": 1} '])
-@in_loop
-async def test_json_log_is_not_a_response(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, text: bytes
-) -> None:
-    monkeypatch.setattr("preflight.plugins.rpc.peer.UNKNOWN_ID_WAIT_S", 0.0)
-
-    log = write(text + b'{"id": 7, "level": "info", "msg": "made"}\n')
-    plugin = write_fake_plugin(
-        tmp_path, *after_handshake(read(), log, sleep(0.1), write(R2), read())
-    )
-    async with (harness := PluginHarness()).open():
-        assert not (await harness.check(plugin)).needs_change
 
 
 @in_loop

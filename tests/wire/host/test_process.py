@@ -5,9 +5,6 @@ from __future__ import annotations
 import asyncio
 import fcntl
 import os
-import signal
-import subprocess
-import sys
 import time
 from pathlib import Path
 
@@ -22,15 +19,12 @@ from tests.support.fake_plugin import (
     R2,
     abort,
     after_handshake,
-    child,
     close,
     daemon,
     eof,
     exit_with,
     gate,
-    ignore,
     is_alive,
-    kill,
     note,
     open_fds,
     open_gate,
@@ -46,17 +40,10 @@ from tests.support.loop import in_loop
 from tests.support.plugin_harness import PluginHarness
 from tests.support.processes import kill_and_wait
 from tests.support.waiting import (
-    TIMEOUT_S,
     default_timeout,
     wait_forever,
-    wait_until,
     yield_to_loop,
 )
-
-
-def wait_for_exit(pid: int) -> None:
-    """Block the event loop until a child has exited."""
-    os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
 
 
 @in_loop
@@ -96,19 +83,6 @@ async def test_detects_early_exit_despite_a_daemon(tmp_path: Path) -> None:
         assert time.monotonic() - start < 30
         kill_and_wait(plugin.pid_of("daemon"))
         assert "status 7" in failure.message
-
-
-@in_loop
-async def test_children_in_the_plugins_group_end_with_it(tmp_path: Path) -> None:
-    waits = child(ignore(signal.SIGTERM), note("child"), sleep(60))
-    plugin = write_fake_plugin(tmp_path, *after_handshake(waits, read(), write(R2), eof()))
-    harness = PluginHarness()
-    async with harness.open():
-        await harness.check(plugin)
-        pid = plugin.pid_of("child")
-    assert not is_alive(pid)
-    (warning,) = harness.warnings("left_behind")
-    assert warning.startswith("terminated processes that the plugin left running: ")
 
 
 @pytest.mark.usefixtures("io_backend")
@@ -162,32 +136,6 @@ async def test_shows_an_unterminated_stderr_line(tmp_path: Path) -> None:
         open_gate(harness.of(PluginSpawned)[0].pid)
         await checking
         assert [event.lines for event in harness.of(PluginStderr)] == [["password: "]]
-
-
-@in_loop
-async def test_crash_between_calls_is_not_an_error(tmp_path: Path) -> None:
-    # Even if the host has not noticed the exit yet.
-    plugin = write_fake_plugin(tmp_path, *after_handshake(read(), write(R2), read()))
-    harness = PluginHarness()
-    async with harness.open():
-        for task in ("one", "two", "three", "four", "five"):
-            assert not (await harness.check(plugin, task)).needs_change
-            pid = harness.of(PluginReady)[-1].pid
-            os.kill(pid, signal.SIGKILL)
-            wait_for_exit(pid)
-    stopped = harness.of(PluginStopped)
-    assert [(event.how, event.signal) for event in stopped] == [("crashed", "SIGKILL")] * 5
-
-
-@pytest.mark.usefixtures("io_backend")
-@in_loop
-async def test_crash_with_an_answer_in_the_pipe_loses_no_answer(tmp_path: Path) -> None:
-    plugin = write_fake_plugin(tmp_path, *after_handshake(read(), write(R2), kill(signal.SIGKILL)))
-    harness = PluginHarness()
-    async with harness.open():
-        for task in range(10):
-            assert not (await harness.check(plugin, str(task))).needs_change
-            wait_for_exit(harness.of(PluginReady)[-1].pid)
 
 
 @in_loop
@@ -347,41 +295,6 @@ async def test_pool_that_is_cancelled_ends_its_plugins_first(tmp_path: Path) -> 
     with pytest.raises(asyncio.CancelledError):
         await working
     assert plugin.notes == ["saved"]
-
-
-HOST = """\
-import asyncio, sys
-sys.path[:0] = {path!r}
-from pathlib import Path
-from preflight.events import PluginSpawned
-from tests.support.plugin_harness import PluginHarness, plugin_at
-
-async def main():
-    harness = PluginHarness()
-    async with harness.open():
-        print("ready", flush=True)
-        await harness.check(plugin_at(Path({plugin!r})))
-        print("done", len(harness.of(PluginSpawned)), flush=True)
-
-asyncio.run(main())
-"""
-
-
-def test_resumed_host_kills_no_plugin(tmp_path: Path) -> None:
-    # For a stall beyond init_timeout, see test_handshake.py.
-    noted = [note("asked"), gate(), write(R2), note("answered")]
-    plugin = write_fake_plugin(tmp_path, *after_handshake(read(), stderr(b"x\n"), *noted, read()))
-    code = HOST.format(path=sys.path, plugin=str(plugin.path))
-    with subprocess.Popen([sys.executable, "-c", code], stdout=subprocess.PIPE, text=True) as host:
-        assert host.stdout is not None
-        assert host.stdout.readline() == "ready\n"
-        wait_until(lambda: plugin.notes == ["asked"])
-        host.send_signal(signal.SIGSTOP)
-        open_gate(plugin.pid_of("asked"))
-        wait_until(lambda: "answered" in plugin.notes)  # the host is suspended
-        host.send_signal(signal.SIGCONT)
-        assert host.stdout.readline() == "done 1\n"
-        assert host.wait(TIMEOUT_S) == 0
 
 
 @pytest.mark.usefixtures("real_exit_timeouts")

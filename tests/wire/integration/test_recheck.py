@@ -1,8 +1,5 @@
 """A plugin checks and applies a batch's items in order, also when it is interrupted."""
 
-import pytest
-
-from preflight.control import Stopped
 from preflight.errors import Reason
 from preflight.interfaces.module import Item
 from preflight.plugins.extensions import BATCH, RECHECK
@@ -61,19 +58,6 @@ async def test_crash_fails_only_its_item_and_does_not_repeat_it(tmp_path):
     async with (harness := PluginHarness()).open():
         assert await settle(harness, plugin, ends) == [3, 4]
     assert (ends, notes(plugin)) == ([True, False, Reason.PLUGIN_CRASHED], ["0", "2"])
-
-
-@pytest.mark.parametrize(("then", "third"), [("ctx.raise_if_cancelled()", []), ("pass", [True])])
-@in_loop
-async def test_cancel_keeps_finished_items_and_starts_no_other(tmp_path, then, third):
-    body = EVEN_ITEMS_CHANGE.format(third_item=f"handle.output('started'); ctx.wait(300); {then}")
-    plugin, ends = write_sdk_plugin(tmp_path, body), []
-    harness = PluginHarness(cancel_grace=60)
-    harness.on_line = lambda _: harness.control.cancel("box/one", by="operator")
-    async with harness.open():
-        with pytest.raises(Stopped):
-            await settle(harness, plugin, ends)
-    assert (ends, notes(plugin)) == ([True, False, *third], ["0", "2"])
 
 
 @in_loop

@@ -74,13 +74,6 @@ def test_uses_the_base_protocol_without_extensions(spawn: Spawn) -> None:
     ]
 
 
-@pytest.mark.parametrize("method", ["check_batch", "apply_batch", "configure"])
-def test_rejects_methods_that_were_not_negotiated(spawn: Spawn, method: str) -> None:
-    host = spawn()
-    host.request(2, method, {"items": []})
-    assert error_of(host.frame())[0] == -32601
-
-
 def test_sends_changes_when_negotiated(spawn: Spawn) -> None:
     changes = "[Change('/x', None, 'y'), Change('/z', 'a', None)]"
     host = spawn_with_extensions(spawn, f"return CheckResult(True, changes={changes})")

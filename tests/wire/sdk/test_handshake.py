@@ -126,23 +126,6 @@ def test_wider_range_picks_the_highest_common_version(spawn: Spawn) -> None:
     assert host.frame()["result"] == {"needs_change": False, "message": "2"}
 
 
-@pytest.mark.parametrize(
-    "hello",
-    [
-        {"protocol_version": 2, "min_protocol_version": 2},  # release 1.0.0: a range
-        {"protocol_version": 2},  # builds that accept only their own version
-        {"protocol_version": 3},
-    ],
-)
-def test_negotiates_with_each_known_host(spawn: Spawn, hello: dict[str, object]) -> None:
-    host = spawn("return CheckResult(False, handle.info.family)", initialize=False)
-    target = {"family": "windows", "runtime_kind": "windows-powershell"}
-    reported = members(host.initialize(initialize(**hello, target=target))["result"])
-    assert reported["protocol_version"] == hello["protocol_version"]
-    host.check()
-    assert host.frame()["result"] == {"needs_change": False, "message": "windows"}
-
-
 def test_check_before_initialize_is_refused_by_name_and_initialize_still_works(
     spawn: Spawn,
 ) -> None:
@@ -228,15 +211,3 @@ def test_prints_usage_on_a_terminal(plugin_env: dict[str, str]) -> None:
     assert completed.returncode == 2
     assert completed.stdout == b""
     assert b"marker_file 1.0.0 is a plugin for preflight" in completed.stderr
-
-
-def test_exits_with_0_on_empty_stdin(plugin_env: dict[str, str]) -> None:
-    completed = subprocess.run(
-        [sys.executable, str(MARKER)],
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        env=plugin_env,
-        timeout=TIMEOUT_S,
-        check=False,
-    )
-    assert (completed.returncode, completed.stdout, completed.stderr) == (0, b"", b"")

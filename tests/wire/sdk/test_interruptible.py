@@ -6,8 +6,6 @@ import socket
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import pytest
-
 from tests.support.command import gone
 from tests.support.waiting import wait_until
 from tests.wire.sdk.test_cancel import assert_cancelled, start_call
@@ -110,33 +108,6 @@ def test_never_truncates_a_frame(spawn: Spawn) -> None:
         *lines, last = host.until_answer(key)
         assert {frame["method"] for frame in lines} <= {"output"}
         assert "error" in last
-
-
-@pytest.mark.parametrize("where", ["before", "in another thread"])
-def test_raises_at_block_exit_if_not_interruptible(spawn: Spawn, where: str) -> None:
-    body = """
-    def work():
-        try:
-            with ctx.interruptible():
-                ctx.wait()
-            handle.output('went on')
-        except Cancelled:
-            handle.output('ended')
-    handle.output('running')
-    if args['where'] == 'before':
-        ctx.wait()
-        work()
-    else:
-        thread = threading.Thread(target=work)
-        thread.start()
-        thread.join()
-    """
-    host = spawn(body)
-    host.check(2, where=where)
-    host.frame()
-    host.cancel()
-    assert host.frame()["params"] == {"line": "ended"}
-    assert_cancelled(host)
 
 
 def test_interrupts_a_block_that_a_helper_opened(spawn: Spawn) -> None:

@@ -12,8 +12,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from tests.support.fake_host import I1, X2
-from tests.support.processes import alive
-from tests.support.waiting import TIMEOUT_S, wait_until
+from tests.support.waiting import TIMEOUT_S
 from tests.wire.sdk.conftest import PLUGINS
 from tests.wire.sdk.test_handshake import error_of
 
@@ -48,36 +47,6 @@ def test_eof_cancels_running_and_queued_calls(spawn: Spawn) -> None:
     answers = {frame["id"]: frame["error"]["code"] for frame in frames if "error" in frame}
     assert answers == {2: -32800, 3: -32800}
     assert host.wait() == 0
-
-
-def test_host_that_is_killed_leaves_no_plugin(tmp_path: Path, plugin_env: dict[str, str]) -> None:
-    plugin = tmp_path / "preflight-plugin-demo"
-    plugin.write_text(
-        f"import sys\nsys.path.insert(0, {str(PLUGINS)!r})\n"
-        "from preflight_sdk import *\nimport os\n"
-        "class Demo:\n    name, version = 'demo', '1'\n"
-        "    def check(self, ctx, args, handle):\n"
-        "        handle.output(str(os.getpid())); ctx.wait(60); return CheckResult(False)\n"
-        "    def apply(self, ctx, args, handle): return ApplyResult()\n"
-        "serve(Demo)\n",
-        encoding="utf-8",
-    )
-    host = (
-        "import signal, subprocess, sys\n"
-        "p = subprocess.Popen([sys.executable, sys.argv[1]], stdin=-1, stdout=-1, bufsize=0,"
-        " start_new_session=True)\n"
-        f"p.stdin.write({I1!r}); p.stdout.readline()\n"
-        'p.stdin.write(b\'{"jsonrpc":"2.0","id":2,"method":"check"}\\n\')\n'
-        "sys.stdout.buffer.write(p.stdout.readline()); sys.stdout.flush(); signal.pause()\n"
-    )
-    with subprocess.Popen(
-        [sys.executable, "-c", host, str(plugin)], stdout=subprocess.PIPE, env=plugin_env
-    ) as process:
-        assert process.stdout is not None
-        pid = int(json.loads(process.stdout.readline())["params"]["line"])
-        assert alive(pid)
-        process.kill()
-    wait_until(lambda: not alive(pid))
 
 
 def test_exits_when_the_host_closes_stdout(spawn: Spawn) -> None:
@@ -139,30 +108,6 @@ def test_reports_an_old_python(plugin_env: dict[str, str]) -> None:
     last = completed.stderr.splitlines()[-1]
     assert last.startswith("ImportError: preflight_sdk needs Python 3.11 or newer; ")
     assert last.endswith(" is 3.9.18")
-
-
-def test_serve_rejects_an_invalid_module(plugin_env: dict[str, str]) -> None:
-    script = (
-        f"import sys; sys.path.insert(0, {str(PLUGINS)!r})\n"
-        "from preflight_sdk import serve\n"
-        "class Demo: {}\n"
-        "serve(Demo)\n"
-    )
-    for members, expected in (
-        ("version = '1'", "a plugin needs a name"),
-        ("name = 'x'", "a plugin needs a version"),
-        ("name, version = 'x', '1'", "a plugin needs check(ctx, args, handle)"),
-    ):
-        completed = subprocess.run(
-            [sys.executable, "-c", script.format(members)],
-            capture_output=True,
-            env=plugin_env,
-            stdin=subprocess.DEVNULL,
-            timeout=TIMEOUT_S,
-            check=False,
-        )
-        assert completed.returncode == 1
-        assert expected in completed.stderr.decode()
 
 
 def test_python_module_can_be_served_and_started_without_stderr(

@@ -46,12 +46,7 @@ def ids_with(verdicts: dict[str, Verdict], status: str) -> list[str]:
     return [id for id, verdict in verdicts.items() if verdict.status == status]
 
 
-@pytest.mark.parametrize("variant", ["", "unmarked clean-up", "cannot predict"])
-def test_correct_plugin_passes(variant: str, tmp_path: Path) -> None:
-    verdicts = run_kit(write_faulty_plugin(tmp_path, variant))
-    assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
-
-
+@pytest.mark.full_for("answers twice", "prints", "output after the result")
 @pytest.mark.full_except(
     "a check that writes",
     "answers twice",
@@ -72,11 +67,6 @@ def test_reports_only_the_injected_fault(fault: str, tmp_path: Path) -> None:
         assert '"cleanup": true' in failure.seen
     needs_no_frames = FAULTS[fault] in ("V2-HS-02", "V2-HS-03", "V2-HS-04", "V2-SC-01")
     assert failure.frames or needs_no_frames or FAULTS[fault] == "V2-SC-02"
-
-
-def test_failure_only_in_parallel_is_not_reported(tmp_path: Path) -> None:
-    verdicts = run_kit(write_faulty_plugin(tmp_path, "hangs when run in parallel"))
-    assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
 
 
 def test_abort_leaves_no_process(tmp_path: Path) -> None:
@@ -101,25 +91,11 @@ def test_unspecified_behaviour_is_not_a_failure(tmp_path: Path) -> None:
     assert verdicts["V2-CO-02"].status == verdicts["V2-KO-01"].status == "passed"
 
 
-def test_generates_params_for_the_memory_target(tmp_path: Path) -> None:
-    verdicts = run_kit(write_faulty_plugin(tmp_path), None)
-    assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
-    assert verdicts["V2-IM-01"].seen == 'params generated from its schema, {"folder": "example"}'
-
-
 def test_timeout_with_generated_params_is_not_a_failure(tmp_path: Path) -> None:
     verdicts = run_kit(write_faulty_plugin(tmp_path, "never answers a check"), None)
     assert ids_with(verdicts, "failed") == []
     assert verdicts["V2-OR-06"].seen.startswith("no response to check within 10 s: ")
     assert verdicts["V2-OR-06"].seen.endswith("specify --params")
-
-
-def test_skips_requirements_that_need_params(tmp_path: Path) -> None:
-    verdicts = run_kit(write_faulty_plugin(tmp_path), None, LocalTarget())
-    skipped = [verdict for verdict in verdicts.values() if verdict.status == "n/a"]
-    assert {verdict.requirement.id for verdict in skipped} >= {"V2-IM-01", "V2-GR-01", "V2-KO-01"}
-    assert {verdict.seen for verdict in skipped} == {"specify --params", "it sent no output"}
-    assert ids_with(verdicts, "failed") == []
 
 
 def test_unresettable_target_is_skipped_with_a_hint(
@@ -160,16 +136,6 @@ def test_non_plugin_fails_only_the_handshake(
     assert "status 3" in verdicts["V2-HS-01"].seen
     assert "boom" in verdicts["V2-HS-01"].seen
     assert ids_with(verdicts, "passed") == []
-
-
-def test_deep_nesting_is_a_plugin_failure(
-    tmp_path: Path,
-) -> None:
-    path = tmp_path / "preflight-plugin-demo"
-    noise = "import os\nos.write(1, b'[' * 99999 + b'\\n')\nimport sys\n"
-    path.write_text(write_faulty_plugin(tmp_path).read_text().replace("import sys\n", noise, 1))
-    verdicts = run_kit(path)
-    assert "V2-SO-01" in ids_with(verdicts, "failed")
 
 
 def test_every_scenario_has_a_requirement() -> None:

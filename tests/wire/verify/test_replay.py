@@ -24,11 +24,6 @@ def line(text: str, index: int) -> bytes:
     return frame({"method": "output", "params": {"line": text, "parent": 1, "index": index}})
 
 
-def progress(*indexes: int) -> bytes:
-    results = [{"index": index, "message": f"did {index}"} for index in indexes]
-    return frame({"method": "progress", "params": {"id": 1, "results": results}})
-
-
 def final_response(*indexes: int) -> bytes:
     return answer(1, results=[{"index": index, "message": f"did {index}"} for index in indexes])
 
@@ -50,19 +45,6 @@ def replay_frames(
     plugin = write_fake_plugin(folder, as_written, write(b"".join(now)), read())
     (recording,) = read_recordings(trace, "demo")
     return replay([str(plugin.path)], {}, recording)
-
-
-@pytest.mark.parametrize(
-    "now",
-    [
-        [line("a", 0), line("b", 0), line("c", 1), progress(0), progress(1), final_response(2)],
-        [line("c", 1), line("a", 0), progress(1), line("b", 0), progress(0, 2), final_response()],
-        [line("a", 0), line("c", 1), line("b", 0), final_response(2, 1, 0)],
-    ],
-)
-def test_concurrent_items_may_be_reordered(tmp_path: Path, now: list[bytes]) -> None:
-    then = [line("a", 0), line("c", 1), progress(1), line("b", 0), progress(0), final_response(2)]
-    assert replay_frames(tmp_path, then, now, concurrency=2) is None
 
 
 @pytest.mark.parametrize(

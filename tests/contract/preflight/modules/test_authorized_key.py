@@ -1,6 +1,5 @@
 import base64
 import os
-import subprocess
 
 import asyncssh
 import pytest
@@ -12,26 +11,6 @@ from tests.support.content import public_key
 from tests.support.stub_programs import first_on_path, write_program
 
 ANNA, BO = public_key("anna"), public_key("bo")
-
-
-async def test_adds_updates_and_removes_keys(bench, tmp_path):
-    file = tmp_path / "keys"
-    file.write_text(f"# {ANNA}\n{BO}")
-    (tmp_path / "anna.pub").write_text(f"{ANNA}\r\n", encoding="utf-16")
-    args = {"user": "kiosk", "path": str(file)}
-    (change,) = (await bench.converge("authorized_key", **args, src="anna.pub")).changes
-    assert change.after.split()[1] in subprocess.check_output(
-        ["ssh-keygen", "-lf", file], text=True
-    )
-    restricted = f'restrict,command="echo \\" {BO}" {ANNA} laptop'
-    await bench.converge("authorized_key", **args, key=restricted)
-    assert file.read_text() == f"# {ANNA}\n{BO}\n{restricted}\n"
-    await bench.converge("authorized_key", **args, key=BO.removesuffix(" bo"), ensure="absent")
-    assert file.read_text() == f"# {ANNA}\n{restricted}\n"
-    await bench.converge("authorized_key", **args, key=[BO], exclusive=True)
-    assert file.read_text() == f"# {ANNA}\n{BO}\n"
-    removal = await bench.check("authorized_key", **args, key=ANNA, exclusive=True, ensure="absent")
-    assert not removal.needs_change
 
 
 @pytest.mark.parametrize(
@@ -101,26 +80,6 @@ async def login_refusal(bench, **args):
     return any(each.name == "login_key_removed" and not each.is_advisory for each in found)
 
 
-@pytest.mark.parametrize(
-    ("args", "is_refused"),
-    [
-        ({"key": BO, "exclusive": True}, True),
-        ({"key": ANNA, "ensure": "absent"}, True),
-        ({"key": BO, "exclusive": True, "user": "root"}, True),  # which has the same home here
-        ({"key": [f"{ANNA}'s laptop"], "exclusive": True}, False),
-        ({"key": BO, "ensure": "absent"}, False),
-    ],
-)
-async def test_key_of_the_login_is_not_removed(bench, key_file, tmp_path, args, is_refused):
-    write_program(tmp_path / "bin/getent", f'echo "$2:x:65534:65534::{tmp_path}:/bin/sh"')
-    await bench.converge("authorized_key", user="nobody", key=[ANNA, BO])
-    bench.target.key_login = KeyLogin("nobody", base64.b64decode(ANNA.split()[1]))
-    assert await login_refusal(bench, **args) == is_refused
-    assert await login_refusal(bench, **args, path=str(key_file)) == is_refused
-    bench.target.key_login = None
-    assert not await login_refusal(bench, **args)
-
-
 @pytest.mark.usefixtures("key_file")
 async def test_other_key_file_is_protected_if_only_it_explains_the_login(bench, tmp_path):
     (tmp_path / "keys").write_text(ANNA)
@@ -160,19 +119,6 @@ async def test_key_file_in_the_home_is_private_to_the_account(bench, key_file):
     assert permissions() == [("nobody", 0o700), ("nobody", 0o600)]
     assert key_file.read_bytes() == f"{ANNA}\n".encode() + comment
     assert os.listdir(key_file.parent) == [key_file.name]
-
-
-@pytest.mark.parametrize("name", [".ssh", ".ssh/authorized_keys"])
-async def test_link_that_appears_after_the_check_is_not_followed(bench, tmp_path, key_file, name):
-    await bench.apply("authorized_key", user="nobody", key=ANNA)
-    bench.change_context(
-        checked_state=(await bench.check("authorized_key", user="nobody", key=BO)).state
-    )
-    (tmp_path / name).rename(tmp_path / "elsewhere")
-    (tmp_path / name).symlink_to(tmp_path / "elsewhere")
-    with pytest.raises(ModuleError, match=r"replaced by a link|changed during the task"):
-        await bench.apply("authorized_key", user="nobody", key=BO)
-    assert key_file.read_text() == f"{ANNA}\n"
 
 
 async def test_edit_after_the_check_is_not_overwritten(bench, key_file):

@@ -3,14 +3,11 @@
 import shlex
 
 import pytest
-from msgspec.structs import replace
 
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import VerificationError
 from preflight.module_support.base import Applied, Diff, PosixModule, changed
-from tests.support.processes import until_exists
-from tests.support.shown_lines import ShownLines
 
 
 class Setting(PosixModule):
@@ -40,24 +37,6 @@ class Setting(PosixModule):
 async def test_verification_shares_the_round_trip_and_is_not_streamed(bench):
     await Setting().apply({"script": "echo on >value; printf done; exit 0"}, bench.ctx)
     assert (bench.target.exec_count, bench.lines) == (2, [("out", "done")])
-
-
-async def test_slowly_written_line_of_a_change_is_one_line(bench):
-    shown, go = ShownLines(), bench.folder / "go"
-
-    def output(stream, text):
-        shown(stream, text)
-        go.touch()
-
-    script = f"echo on >value; printf half; {until_exists(go)}; printf ' whole'"
-    await Setting().apply({"script": script}, replace(bench.ctx, output=output))
-    assert shown.lines == ["half whole"]
-
-
-@pytest.mark.parametrize("script", ["true", "printf '%1100000s' x"])
-async def test_ineffective_change_fails_however_much_it_prints(bench, script):
-    with pytest.raises(VerificationError, match="value is off, expected on"):
-        await Setting().apply({"script": script}, bench.ctx)
 
 
 async def test_failed_change_reports_its_own_error(bench):

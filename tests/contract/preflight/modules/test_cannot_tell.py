@@ -9,9 +9,7 @@ from pathlib import Path
 import pytest
 
 from preflight.errors import NotStartedError, PreflightError
-from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.target import Become
-from tests.support.stub_programs import write_program
 
 needs_sudo = pytest.mark.skipif(os.getuid() or not shutil.which("sudo"), reason="needs root, sudo")
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFVXmFWSfaLCn8tmPoKWtGxTrhbAwpUsq5lEnGBsL5MZ"
@@ -43,16 +41,6 @@ def folder(bench):
         (folder / "link").symlink_to("closed/inner")
         bench.change_context(become=Become(user="nobody"))
         yield folder
-
-
-@needs_sudo
-@pytest.mark.parametrize("unapplied", [(), (CHANGES_ANYTHING,)])
-@pytest.mark.parametrize("name", ["closed/a", "closed/a/b", "link/a"])
-async def test_path_in_a_closed_folder(bench, folder, name, unapplied):
-    bench.change_context(unapplied=unapplied)
-    for module, param, args in INSPECTIONS:
-        with pytest.raises(PreflightError, match=r"cannot (inspect|tell).*Permission denied"):
-            await bench.check(module, **args, **{param: str(folder / name)})
 
 
 @needs_sudo
@@ -97,22 +85,6 @@ async def test_command_that_ran_does_not_claim_otherwise(bench):
     assert not isinstance(caught.value, NotStartedError)
 
 
-@pytest.mark.parametrize(
-    ("tool", "code", "module", "args"),
-    [
-        ("getent", 1, "user", {"name": "root2", "ensure": "absent"}),
-        ("getent", 1, "group", {"name": "root2", "ensure": "absent"}),
-        ("dpkg-query", 2, "system_package", {"packages": [{"name": "a", "ensure": "absent"}]}),
-    ],
-)
-async def test_tool_that_fails(bench, monkeypatch, tool, code, module, args):
-    for name in (tool, "apt-get"):
-        write_program(bench.folder / "bin" / name, f"exit {code}")
-    monkeypatch.setenv("PATH", f"{bench.folder}/bin:{os.environ['PATH']}")
-    with pytest.raises(PreflightError, match="cannot read"):
-        await bench.check(module, **args)
-
-
 async def test_entry_that_is_listed_but_cannot_be_inspected(bench):
     """So is the mount point of a share that has gone away. Here, the path is too long."""
     parent = bench.folder
@@ -125,10 +97,3 @@ async def test_entry_that_is_listed_but_cannot_be_inspected(bench):
     for module, param, args in INSPECTIONS:
         with pytest.raises(PreflightError, match=r"cannot (inspect|tell)"):
             await bench.check(module, **args, **{param: str(parent / share / "a")})
-
-
-@pytest.mark.parametrize("name", ["a", "a/b/c", "a/", "a//b", "[*]/a"])
-async def test_missing_path_needs_no_process(bench, monkeypatch, name):
-    write_program(bench.folder / "bin/ls", "exit 2")
-    monkeypatch.setenv("PATH", f"{bench.folder}/bin:{os.environ['PATH']}")
-    assert (await bench.check("shell", cmd="true", creates=f"{bench.folder}/{name}")).needs_change

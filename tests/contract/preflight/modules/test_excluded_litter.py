@@ -28,10 +28,3 @@ async def test_built_in_action_deletes_its_litter(bench, task, tmp_path):
     bench.change_context(builtin_inputs=())
     await bench.converge("sync", **task)
     assert read_tree(tmp_path / "player") == CONTENT
-
-
-async def test_built_in_action_keeps_excluded_files_in_other_folders(bench, task, tmp_path):
-    other = write_tree(tmp_path / "other", EXCLUDED)
-    bench.change_context(builtin_inputs=())
-    await bench.converge("sync", **task | {"dest": str(other)})
-    assert read_tree(other) == CONTENT | EXCLUDED

@@ -42,6 +42,7 @@ async def test_unplayable_files_hold_back_only_themselves(sync, bench, tmp_path)
     assert "[media_unplayable]" in gate.held_back(*source)
 
 
+@pytest.mark.full_except("notes.docx-media_unplayable")
 @pytest.mark.parametrize(
     ("last", "warning"),
     [
@@ -59,9 +60,3 @@ async def test_nothing_changes_if_nothing_playable_would_remain(sync, tmp_path, 
     with pytest.raises(WarningError, match=warning):
         await sync("cut.mp4")
     assert read_tree(tmp_path / "player").items() >= FILMS.items()
-
-
-async def test_notes_beside_a_film_do_not_stop_a_deletion(sync, tmp_path):
-    (tmp_path / "films/a.mp4").unlink()
-    write_tree(tmp_path / "films", {"notes.txt": b"1"})
-    assert await sync() == {"b.mp4": b"b", "notes.txt": b"1"}

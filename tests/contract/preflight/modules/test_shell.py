@@ -80,20 +80,6 @@ async def test_a_failure_names_the_code_and_the_last_error_line(bench: Workbench
     assert caught.value.reason is Reason.MODULE_ERROR
 
 
-@pytest.mark.parametrize(
-    ("cmd", "hint"),
-    [
-        ("/bin/echo hi", r"use cmd: /bin/echo, and list the rest"),
-        ("echo a | wc -l", "write script instead"),
-        ("no-such-program", "install it"),
-        ("it's odd", "write script instead"),
-    ],
-)
-async def test_missing_executable_error_has_a_hint(bench: Workbench, cmd: str, hint: str) -> None:
-    with pytest.raises(ModuleError, match=hint):
-        await bench.apply("shell", cmd=cmd)
-
-
 async def test_exit_127_is_not_mistaken_for_missing_executable(bench: Workbench) -> None:
     with pytest.raises(ModuleError, match=r"^mine \(sh ended with exit code 127\)$"):
         await bench.apply("shell", cmd="sh", args=["-c", "echo mine >&2; exit 127"])
@@ -114,17 +100,6 @@ async def test_crlf_script_is_not_mistaken_for_missing_executable(
         await bench.apply("shell", cmd=str(script))
     with pytest.raises(ModuleError, match=r"exec: nosuch: not found \(sh ended"):
         await bench.apply("shell", cmd="sh", args=["-c", "exec nosuch"])
-
-
-@pytest.mark.parametrize("shell", ["sh", "bash"])
-@pytest.mark.parametrize("script", ["./update.sh", "exec ./update.bash", "/no/sh", "./crlf.sh"])
-async def test_a_shell_is_not_blamed_for_the_script_that_it_starts(
-    bench: Workbench, shell: str, script: str
-) -> None:
-    (bench.folder / "crlf.sh").write_bytes(b"#!/bin/sh\r\necho\r\n")
-    (bench.folder / "crlf.sh").chmod(0o755)
-    with pytest.raises(ModuleError, match=rf"\({shell} ended with exit code 12[67]\)$"):
-        await bench.apply("shell", cmd=shell, args=["-c", script], working_dir=str(bench.folder))
 
 
 @pytest.mark.parametrize(
@@ -202,26 +177,6 @@ async def test_script_gets_args_env_and_working_dir(bench: Workbench) -> None:
     params = {"args": ["-x $y", ""], "env": {"A": "a"}, "working_dir": str(bench.folder)}
     await bench.converge("shell", script=script, creates="out", **params)
     assert set((bench.folder / "out").read_text().splitlines()) == {"-x $y", "2", "a", "it's"}
-
-
-@pytest.mark.parametrize(
-    ("script", "code"),
-    [
-        ("(exit 3)\necho on", 3),
-        ("true | (exit 4)\necho on", 4),
-        ("no-such-program\necho on", 127),
-        ("false | true\necho on", 0),
-        ("false || true\necho on", 0),
-        ("set +e; false\necho on # a comment", 0),
-    ],
-)
-async def test_script_stops_at_a_failing_line(bench: Workbench, script: str, code: int) -> None:
-    if code:
-        with pytest.raises(ModuleError, match=f"the script ended with exit code {code}"):
-            await bench.apply("shell", script=script)
-    else:
-        await bench.apply("shell", script=script)
-    assert (("out", "on") in bench.lines) is (code == 0)
 
 
 async def test_unless_guards_a_script(bench: Workbench) -> None:

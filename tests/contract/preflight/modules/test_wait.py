@@ -14,25 +14,10 @@ from tests.support.waiting import default_timeout, eventually
 
 
 @pytest.fixture
-def port() -> Iterator[int]:
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        yield server.getsockname()[1]
-
-
-@pytest.fixture
 def closed_port() -> Iterator[int]:
     with socket.socket() as reservation:  # bound, so that no other test can listen on it
         reservation.bind(("127.0.0.1", 0))
         yield reservation.getsockname()[1]
-
-
-async def test_open_port_costs_one_exec(bench: Workbench, port: int) -> None:
-    result = await bench.check("wait", condition="port_open", target=f"127.0.0.1:{port}")
-    assert (result.needs_change, bench.target.exec_count) == (False, 1)
-
-
-async def test_bare_port_means_localhost(bench: Workbench, port: int) -> None:
-    assert not (await bench.check("wait", condition="port_open", target=port)).needs_change
 
 
 async def test_check_never_waits(bench: Workbench, closed_port: int) -> None:
@@ -60,18 +45,6 @@ async def test_long_interval_does_not_extend_the_timeout(bench: Workbench) -> No
     async with default_timeout():
         with pytest.raises(ModuleError, match="timed out after 200ms"):
             await bench.apply("wait", **args, timeout="200ms", interval="1h")
-
-
-async def test_timeout_names_the_condition(bench: Workbench, closed_port: int) -> None:
-    with pytest.raises(ModuleError, match=f"waiting until port 127.0.0.1:{closed_port}") as caught:
-        await bench.apply(
-            "wait",
-            condition="port_open",
-            target=f"127.0.0.1:{closed_port}",
-            timeout="100ms",
-            interval="100ms",
-        )
-    assert caught.value.reason is Reason.TIMEOUT
 
 
 async def test_clock_jump_does_not_end_the_wait(

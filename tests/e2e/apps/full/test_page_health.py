@@ -1,20 +1,35 @@
-"""The expensive tests of ``../test_page_health.py``."""
+"""The browser's health follows its page."""
 
 import json
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
-from tests.e2e.apps.test_page_health import kiosk as kiosk
-from tests.e2e.apps.test_page_health import pytestmark as pytestmark
-from tests.e2e.apps.test_page_health import site as site
-from tests.e2e.apps.test_page_health import start_browser_without_a_window, verdict
+from tests.e2e.apps import test_page_keeper as keeper
 from tests.e2e.apps.test_page_keeper import ARGS, WATCHED, assert_no_load
 from tests.support.kiosk_site import Site
 from tests.support.releases import Release
+from tests.support.stub_programs import write_program
 from tests.support.waiting import wait_until
+
+
+def verdict(kiosk):
+    status = kiosk.status("browser")
+    return status["state"], status["reason"]
+
+
+pytestmark = keeper.REAL_BROWSER
+kiosk, site = keeper.kiosk, keeper.site
+
+
+def start_browser_without_a_window(kiosk, *args):
+    write_program(kiosk.folder / "srv/chromium", "echo running; exec sleep 600")
+    kiosk.install("/srv", *args, browser="/srv/chromium")
+    kiosk.boot()
+    kiosk.wait_for_log("running")
 
 
 def test_nobody_waits_for_an_extension_that_is_off(kiosk):
@@ -151,3 +166,44 @@ def test_tab_from_args_keeps_its_address(kiosk, site):
             other.status, other.version = 200, str(number)
             other.wait_for_page(f"{number}/second")
     assert site.loads == ["/"]
+
+
+def test_health_follows_the_report(kiosk):
+    start_browser_without_a_window(kiosk)
+    assert verdict(kiosk) == ("starting", "has not drawn its page yet")
+    kiosk.shorten(PAGE_S=3, PATIENCE_S=0, REPAIR_S=0)
+    assert kiosk.control("health", "browser")[0] == 0
+    assert verdict(kiosk) == ("healthy", "page not watched")
+    report = kiosk.reports / "browser.page"
+    for line, expected in {
+        "1 shown": ("healthy", None),
+        "1 loading": ("unhealthy", "has not drawn its page"),
+        "1 failed status 502": ("unhealthy", "shows an error instead of its page (status 502)"),
+    }.items():
+        report.write_text(f"{line}\nthe rest of a longer line\n")
+        assert verdict(kiosk) == expected
+        assert kiosk.control("health", "browser")[0] == (expected[0] != "healthy")
+
+    # A kiosk's extension must report, but any sign of life will do.
+    report.write_text("1 required\n")
+    assert verdict(kiosk)[0] == "unhealthy"
+    (kiosk.reports / "browser.alive").write_text(Path("/proc/uptime").read_text().split(".")[0])
+    assert verdict(kiosk)[0] == "healthy"
+    report.write_text("1 loading\n")
+    assert verdict(kiosk)[0] == "unhealthy"
+
+
+def test_worker_is_named_after_its_code(kiosk):
+    folder = kiosk.etc / "preflight/page-keeper"
+
+    def worker():
+        return json.loads((folder / "manifest.json").read_text())["background"]["service_worker"]
+
+    kiosk.install("/srv")
+    current = worker()
+    kiosk.edit("page-keeper/keeper.js", "LOOK_S = 2", "LOOK_S = 3")
+    kiosk.run("sh", "/etc/preflight/page-keeper/name-worker.sh", "apply")
+    assert worker() != current
+    kiosk.preflight("check", 0, "--save", "review.json")
+    kiosk.preflight("apply", 0, "--reviewed", "review.json")
+    assert [path.name for path in folder.glob("keeper-*")] == [worker()] == [current]

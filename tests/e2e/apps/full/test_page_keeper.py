@@ -191,3 +191,15 @@ def test_only_a_gateway_error_is_no_answer_at_the_start(tmp_path, site):
     (tmp_path / "bin/curl").unlink()
     script.write_text(script.read_text().replace("url='http:", "url='https:"))
     assert not waits(502)
+
+
+@pytest.mark.parametrize(
+    "inputs",
+    [{"browser": "firefox"}, {"private": True}, {"args": ["--incognito"]}, {"idle_minutes": -1}],
+    ids=lambda inputs: next(iter(inputs)),
+)
+def test_idle_minutes_that_cannot_work_fails_before_any_change(tmp_path, inputs):
+    kiosk = Exhibit(tmp_path)
+    kiosk.write("linux-browser", {"url": "/srv/a", "package": "", "idle_minutes": 1} | inputs)
+    assert "needs Chromium without private" in kiosk.preflight("apply", 1)
+    assert not (kiosk.etc / "preflight").exists()

@@ -1,15 +1,16 @@
-"""The expensive tests of ``../test_page_refresh.py``."""
+"""``refresh_seconds`` and ``next_urls``, with real Chromium."""
 
 import time
 
 import pytest
 
+from tests.e2e.apps import test_page_keeper as keeper
 from tests.e2e.apps.test_page_keeper import assert_no_load, needs_xdotool
-from tests.e2e.apps.test_page_refresh import kiosk as kiosk
-from tests.e2e.apps.test_page_refresh import pytestmark as pytestmark
-from tests.e2e.apps.test_page_refresh import site as site
 from tests.e2e.modules.test_linux_app import Exhibit
 from tests.support.waiting import wait_until
+
+pytestmark = keeper.REAL_BROWSER
+kiosk, site = keeper.kiosk, keeper.site
 
 SAY = "setInterval(() => fetch('/shown', {method: 'POST', body: '%s'}), 300)"
 REPEATED = "the page has not arrived: loading it once more"
@@ -121,3 +122,13 @@ def test_inputs_that_cannot_work_fail_before_any_change(tmp_path):
         kiosk.write("linux-browser", {"url": "/srv/a", "package": ""} | inputs)
         assert message in kiosk.preflight("apply", 1)
     assert not (kiosk.etc / "preflight").exists()
+
+
+def test_first_load_that_never_arrives_is_repeated_before_the_first_refresh(kiosk, site):
+    site.routes = {"/": None}
+    kiosk.install(site.url, refresh_seconds=3600)
+    kiosk.boot()
+    kiosk.wait_for_log(keeper.WATCHED)
+    site.routes = {}
+    site.wait_for_page()
+    kiosk.wait_for_report("shown")

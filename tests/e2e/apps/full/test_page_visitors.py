@@ -1,6 +1,7 @@
-"""The expensive tests of ``../test_page_visitors.py``."""
+"""With ``idle_minutes``, the next visitor finds nothing of the last one."""
 
 import hashlib
+import json
 import os
 import sqlite3
 import subprocess
@@ -8,12 +9,15 @@ from contextlib import closing
 
 import pytest
 
+from tests.e2e.apps import test_page_keeper as keeper
 from tests.e2e.apps.test_page_keeper import assert_no_load, needs_xdotool
-from tests.e2e.apps.test_page_visitors import POLICY
-from tests.e2e.apps.test_page_visitors import kiosk as kiosk
-from tests.e2e.apps.test_page_visitors import pytestmark as pytestmark
-from tests.e2e.apps.test_page_visitors import site as site
+from tests.e2e.modules.test_linux_app import UID
 from tests.support.waiting import wait_until
+
+pytestmark = keeper.REAL_BROWSER
+kiosk, site = keeper.kiosk, keeper.site
+
+POLICY = "chromium/policies/managed/preflight-idle.json"
 
 
 def save_password(kiosk, url):
@@ -91,3 +95,18 @@ def test_rejected_form_stays_while_its_visitor_is_there(kiosk, site):
     assert_no_load(site, 8)
     site.version = "2"
     site.wait_for_page("2/")
+
+
+def test_policy_is_for_the_account_and_goes_with_the_input(kiosk):
+    inputs = {"url": "/srv", "package": "", "username": "kiosk"}
+    kiosk.converge("linux-browser", inputs | {"idle_minutes": 1})
+    stat = (kiosk.etc / POLICY).stat()
+    assert (stat.st_uid, stat.st_gid, stat.st_mode & 0o777) == (0, UID, 0o640)
+    assert json.loads((kiosk.etc / POLICY).read_text()) == {
+        "AutofillAddressEnabled": False,
+        "AutofillCreditCardEnabled": False,
+        "PasswordManagerEnabled": False,
+        "PasswordManagerBlocklist": ["*"],  # for passwords that were saved before the policy
+    }
+    kiosk.converge("linux-browser", inputs)
+    assert not (kiosk.etc / POLICY).exists()

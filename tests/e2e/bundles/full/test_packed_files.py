@@ -5,8 +5,27 @@ import os
 import tarfile
 import zipfile
 
-from tests.e2e.bundles.test_packed_files import FILM, PHOTO, TEXT
+from tests.e2e.bundles.test_packed_files import FILM, PHOTO
 from tests.e2e.bundles.test_packed_files import site as site
+
+TEXT = b"a line that compresses well\n" * 100_000
+PLUGIN = """#!/usr/bin/env python3
+from pathlib import Path
+from preflight_sdk import ApplyResult, CheckResult, serve
+
+class Reader:
+    name = "reader"
+    version = "1.0.0"
+
+    def check(self, ctx, args, handle):
+        sizes = [len(file.read_bytes()) for file in Path(args["source"]).iterdir()]
+        return CheckResult(False, f"read {sizes} and {len(Path(args['path']).read_bytes())}")
+
+    def apply(self, ctx, args, handle):
+        return ApplyResult("")
+
+serve(Reader)
+"""
 
 
 def test_modules_read_large_files_from_the_zip(site):
@@ -40,3 +59,16 @@ def test_modules_read_large_files_from_the_zip(site):
         "page": b"2" + TEXT[:70_000],
     }
     assert os.access(site.out / "media/text", os.X_OK)
+
+
+def test_plugin_gets_only_the_files_that_it_is_given(site):
+    site.add({"plugins/preflight-plugin-reader": PLUGIN.encode(), "data/text": TEXT[:100_000]})
+    (site.project / "plugins/preflight-plugin-reader").chmod(0o755)
+    site.stage("""
+  - {name: Read, module: reader, params: {source: media/photos, path: data/text}}
+  - {name: Sync, sync: {src: media, dest: OUT}}""")
+    result = site.run("apply", "-v")
+    assert (result.code, "read [300000] and 100000" in result.out) == (0, True), result.out
+    assert 400_000 < site.home_bytes() < 1_000_000
+    assert site.written() == {"film.mp4": FILM, "photos/a.jpg": PHOTO}
+    assert not list(site.home.rglob("content-*"))

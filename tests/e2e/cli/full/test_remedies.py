@@ -9,7 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.cli.test_remedies import write_project
+from tests.support.command import preflight
+
+
+def write_project(folder, tasks):
+    (folder / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    (folder / "site.yml").write_text(json.dumps({"targets": "all", "tasks": tasks}))
 
 
 @pytest.mark.skipif(not shutil.which("setpriv"), reason="needs setpriv")
@@ -32,3 +37,9 @@ def test_become_is_advised_only_for_the_targets_files(tmp_path):
     errors = [event["error"] for event in events if event.get("status") == "ignored"]
     assert ["on this computer" in error for error in errors] == [True, True, True, False], errors
     assert ["'become" in error for error in errors] == [False, False, False, True], errors
+
+
+def test_idle_run_does_not_vouch_for_skipped_tags(tmp_path):
+    write_project(tmp_path, [{"debug": {"msg": "a"}}, {"debug": {"msg": "b"}, "tags": ["slow"]}])
+    done = preflight(tmp_path, "apply", "site.yml", "--skip-tags", "slow")
+    assert "Nothing to do in the selected tasks" in done.out

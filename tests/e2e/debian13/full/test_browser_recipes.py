@@ -15,7 +15,7 @@ from tests.e2e.apps.full.test_page_recipes import CERTIFICATES
 from tests.e2e.debian13.full import test_kiosk as kiosk
 from tests.e2e.debian13.full.test_kiosk import LOG, SITE
 from tests.e2e.debian13.full.test_kiosk_folders import COPIES
-from tests.e2e.debian13.test_kiosk_hours import HOURS, IS_DARK, IS_LIT, NIGHT, WOKEN
+from tests.e2e.debian13.full.test_kiosk_hours import HOURS, IS_DARK, IS_LIT, NIGHT, WOKEN
 from tests.support.debian13 import SCREEN_SIZE, TIMEOUT_S
 from tests.support.kiosk_site import Site
 from tests.support.pages import blocks

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.e2e.debian13.full.test_kiosk import apply, machine
-from tests.e2e.debian13.test_kiosk_hours import (
+from tests.e2e.debian13.full.test_kiosk_hours import (
     DAY,
     HOURS,
     IS_DARK,

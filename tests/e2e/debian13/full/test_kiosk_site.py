@@ -1,18 +1,54 @@
 """The expensive tests of ``../test_kiosk_site.py``."""
 
-from tests.e2e.debian13.test_kiosk_site import (
-    LOGS,
-    PROFILE,
-    SITE,
-    build,
-    wait_for_reports,
-    write_playbook,
-)
+import json
+
+from tests.e2e.debian13.test_kiosk_site import SITE
 from tests.e2e.debian13.test_kiosk_site import machine as machine
 from tests.e2e.debian13.test_kiosk_site import pytestmark as pytestmark
 from tests.support.folders import write_tree
 from tests.support.readme import run
 from tests.support.releases import Release
+
+LOGS = "/home/kiosk/.local/state/preflight"
+PROFILE = "/home/kiosk/.config/chromium/Default"
+# It never changes, and never renews its copy.
+WORKER = b"""
+const fill = async (cache) => (await cache.match("/")) ?? cache.add("/");
+oninstall = (event) => event.waitUntil(caches.open("pages").then(fill));
+onfetch = (event) => event.respondWith(caches.match(event.request).then((copy) => copy ?? fetch(event.request)));
+"""  # noqa: E501
+# Each store keeps the name of the first build that has found it empty. The page reports them by
+# asking for a missing file, which the server logs. As localhost, that server is another site.
+PAGE = """<body>NAME<script type="module">
+localStorage.first ??= "NAME";
+document.cookie ||= "NAME; max-age=9999";
+if (!(await indexedDB.databases()).length) await new Promise((done) => indexedDB.open("NAME").onsuccess = done);
+await caches.open("NAME");
+const source = navigator.serviceWorker.controller ? "worker" : "server";
+await navigator.serviceWorker.register("/sw.js");
+await navigator.serviceWorker.ready;
+const stores = [localStorage.first, (await indexedDB.databases())[0].name, (await caches.keys())[0], document.cookie];
+setInterval(fetch, 500, `/${location.hostname}-NAME-from-${source}-${stores.join("-")}.report`);
+</script>"""  # noqa: E501
+
+
+def write_playbook(folder, **inputs):
+    tasks = [{"uses": "preflight/linux-kiosk", "with": {"site_folder": "dist", **inputs}}]
+    (folder / "site.yml").write_text(json.dumps({"become": True, "tasks": tasks}))
+
+
+def build(folder, name):
+    page = PAGE.replace("NAME", name).encode()
+    write_tree(folder / "dist", {"index.html": page, "sw.js": WORKER})
+
+
+def wait_for_reports(machine, *reports):
+    """Wait for pages that are open once the extension has started."""
+    latest = f"grep -E 'starting /|being watched' {LOGS}/browser.log | tail -n 1"
+    machine.wait_for(f"{latest} | grep watched")
+    machine.run(f": >{LOGS}/kiosk-site.log")
+    for report in reports:
+        machine.wait_for(f"grep -F /{report} {LOGS}/kiosk-site.log")
 
 
 def test_edited_page_loads_once_unless_it_has_a_cache(tmp_path, machine):
@@ -64,3 +100,16 @@ def test_upgrade_cures_a_stuck_kiosk(tmp_path, tmp_path_factory, machine):
     wait_for_reports(machine, "127.0.0.1-b-from-server-a-a-b-a")
     checked = machine.run("preflight-app health").splitlines()
     assert [line.split()[0] for line in checked] == ["browser", "kiosk-site"]
+
+
+def test_only_a_changed_site_loses_its_offline_copy(tmp_path, machine):
+    write_playbook(tmp_path, args=["http://localhost:28417/"])
+    build(tmp_path, "a")
+    run(tmp_path, "preflight apply site.yml")
+    wait_for_reports(machine, "127.0.0.1-a-", "localhost-a-")
+    machine.wait_for(f"grep -r {SITE} '{PROFILE}/Local Storage'")  # Chromium saves with a delay
+    build(tmp_path, "b")
+    run(tmp_path, "preflight apply site.yml")
+    wait_for_reports(machine, "127.0.0.1-b-from-server-a-a-b", "localhost-a-from-worker-a-a-a")
+    machine.run(f"preflight-app stop browser; : >{LOGS}/browser.log; preflight-app start browser")
+    wait_for_reports(machine, "127.0.0.1-b-from-worker-a-a-b")

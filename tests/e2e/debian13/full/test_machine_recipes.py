@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from tests.e2e.debian13.full.test_kiosk import POLICY, machine
-from tests.e2e.debian13.test_kiosk_hours import (
+from tests.e2e.debian13.full.test_kiosk_hours import (
     DAY,
     HOURS,
     IS_DARK,

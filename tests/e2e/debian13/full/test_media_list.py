@@ -7,7 +7,7 @@ import pytest
 from PIL import Image
 
 from tests.e2e.debian13.full.test_kiosk_folders import COPIES, apply, health_of, wait_for_colour
-from tests.e2e.debian13.test_kiosk_media import init
+from tests.e2e.debian13.full.test_kiosk_media import init
 from tests.support.debian13 import TIMEOUT_S, Debian13
 from tests.support.folders import write_tree
 from tests.support.readme import run

@@ -53,3 +53,15 @@ def test_photo_beyond_the_gpus_limit_shows_upright_and_no_recycle_bin_is_sent(tm
         wait_for_colour(machine, "#f00", "640,20")
         assert colour_on(machine, "640,700") == "#00f"
         assert machine.run(f"ls {COPIES}/media") == "a.jpg"
+
+
+def test_short_gif_repeats_for_a_pictures_time_unless_args_say_otherwise(player):
+    def rounds(*args):
+        player.start("--image-display-duration=3", *args)
+        player.wait(lambda: "b.png" in player.read("starts"))
+        return [start["name"] for start in player.starts()].index("b.png")
+
+    player.add_film("a.gif", 0.6)
+    Image.new("RGB", (16, 9)).save(player.folder / "b.png")
+    assert rounds() > 1
+    assert rounds("--loop-file=no") <= 1

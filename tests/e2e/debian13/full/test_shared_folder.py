@@ -13,7 +13,7 @@ from PIL import Image
 from tests.e2e.debian13.full.test_browser_recipes import GUIDE as RECIPES
 from tests.e2e.debian13.full.test_browser_recipes import RED, recipe, share_of
 from tests.e2e.debian13.full.test_kiosk_folders import COPIES, wait_for_colour
-from tests.e2e.debian13.test_kiosk_media import init
+from tests.e2e.debian13.full.test_kiosk_media import init
 from tests.support.debian13 import TIMEOUT_S, Debian13
 from tests.support.pages import ROOT, blocks
 from tests.support.readme import run

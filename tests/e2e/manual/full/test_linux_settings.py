@@ -4,9 +4,11 @@ import shutil
 
 import pytest
 
-from tests.e2e.manual.test_linux_settings import LOCALE, MOUNT
 from tests.e2e.manual.test_linux_settings import machine as machine
 from tests.e2e.manual.test_linux_settings import pytestmark as pytestmark
+from tests.support.pages import blocks
+
+SYSCTL, LOCALE, MOUNT = blocks("docs/guides/linux-settings.md", "yaml")
 
 
 @pytest.mark.skipif(not shutil.which("update-locale"), reason="locales is not installed")
@@ -37,3 +39,17 @@ def test_mount(machine):
     assert (machine.kiosk.etc / "fstab").read_text() == comment + line
     machine.run("umount /srv/films")
     machine.preflight(with_disk("second"), "check", "--exit-code", code=4)
+
+
+@pytest.mark.skipif(not shutil.which("sysctl"), reason="sysctl is not installed")
+def test_kernel_settings(machine):
+    machine.run("rm -rf /etc/sysctl.d")
+    machine.preflight(SYSCTL.replace("value: 80", "value: eighty"), "apply", code=1)
+    assert not (machine.kiosk.etc / "sysctl.d").exists()
+
+    machine.converge(SYSCTL)
+    name = "net.ipv4.ip_unprivileged_port_start"
+    assert machine.run(f"sysctl -n {name}") == "80"
+    machine.run(f"sysctl -w {name}=1024")
+    machine.preflight(SYSCTL, "check", "--exit-code", code=4)
+    assert machine.run(f"sysctl -qp /etc/sysctl.d/zz-*; sysctl -n {name}") == "80"

@@ -28,3 +28,14 @@ def test_reviewed_bundle_carries_its_sources(tmp_path, web):
     site.run("apply", "--reviewed", "review.json")
     assert site.read("out/to-v1/run") == site.read("out/to-v2/run") == "app"
     assert ((out / "film").read_bytes(), site.read("out/keys")) == (FILM, public_key("anna") + "\n")
+
+
+def test_file_copies_from_the_target_and_repairs_drift(tmp_path):
+    site, files = Site(tmp_path), {"small": "a", "large": "b" * 100_000}
+    for name, text in files.items():
+        site.write(name, text)
+    site.playbook(*({"file": {"remote_src": name, "dest": f"out/{name}"}} for name in files))
+    assert "2 changed" in site.apply()
+    site.write("out/large", "drift")
+    assert "1 changed" in site.apply()
+    assert {path.name: path.read_text() for path in (tmp_path / "out").iterdir()} == files

@@ -1,13 +1,16 @@
 """The expensive tests of ``../test_devices.py``."""
 
 import json
+import signal
 
 import pytest
 
-from tests.e2e.plugins.test_devices import ON, project
+from tests.e2e.plugins.test_devices import project
 from tests.support.command import PLUGINS, RunningCommand, preflight
 from tests.support.fleet import ends, shell
 from tests.support.projector import projector
+
+ON = {"name": "On", "module": "pjlink", "params": {"power": "on", "input": "digital1"}}
 
 
 def test_projector_is_a_target_like_any_other(tmp_path):
@@ -57,3 +60,14 @@ def test_verify_tests_the_effect_on_a_mock(tmp_path, obeys):
     assert ("still reports needs_change" in result.out) != obeys
     offline = preflight(tmp_path, *verify)
     assert (offline.code, "dome: " in offline.err) == (2, True)
+
+
+def test_cancel_ends_the_wait_for_a_projector(tmp_path):
+    with (
+        projector(delay=10**9) as server,
+        RunningCommand(tmp_path, project(tmp_path, server.port, ON), events=True) as command,
+    ):
+        command.wait_for("task_output")
+        command.send(signal.SIGINT)
+        assert command.finish() == 130
+    assert command.wait_for("cancel_finished")["outcome"] == "answered"

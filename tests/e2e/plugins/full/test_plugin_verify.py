@@ -2,18 +2,25 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import shutil
+import signal
+import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
+from preflight.control import Stopped
 from preflight.plugins.verify.requirements import REQUIREMENTS
 from tests.e2e.plugins.test_plugin_verify import verify
-from tests.support.command import PLUGINS
+from tests.support.command import HEADLESS, PLUGINS, environment, gone
 from tests.support.faulty_plugin import PARAMS, Schema, write_faulty_plugin
 from tests.support.locking_plugin import write_locking_plugin
+from tests.support.plugin_harness import PluginHarness, plugin_at
+from tests.support.processes import sleepers, unique_duration
+from tests.support.waiting import TIMEOUT_S, eventually, wait_until
 
 
 def params_of(plugin: str, folder: Path) -> list[str]:
@@ -192,3 +199,68 @@ def test_cleanup_that_leaves_a_lock_never_passes_quietly(tmp_path: Path, work, s
     assert {it["id"]: it["status"] for it in report["requirements"]}["V2-CO-03"] == status
     assert bool(report["work_not_judged"]) == (status == "n/a")
     assert "gets secret:cms as plain text" in completed.stderr
+
+
+@pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
+async def test_node_example_can_clean_up_after_a_cancel(tmp_path: Path) -> None:
+    page = (PLUGINS.parent / "docs/plugins/protocol.md").read_text("utf-8")
+    apply = """async function apply({work, note}, call) {
+      try { await call.request('run_command', {script: `sleep ${work}`}); }
+      finally { await call.request('put_file', {path: note, data: ''}); }
+    }"""
+    path = tmp_path / "preflight-plugin-browser_policy"
+    path.write_text(page.partition("```js\n")[2].partition("```")[0] + apply, "utf-8")
+    path.chmod(0o755)
+    work, note = unique_duration(), tmp_path / "note"
+    async with (harness := PluginHarness(cancel_grace=60)).open():
+        call = asyncio.ensure_future(harness.apply(plugin_at(path), "t", work=work, note=str(note)))
+        await eventually(lambda: sleepers(work))
+        harness.control.cancel("box/t", "operator")
+        with pytest.raises(Stopped):
+            await call
+    assert note.exists()
+
+
+@pytest.mark.parametrize(
+    ("schema", "reason"),
+    [
+        (None, "specify --params"),
+        ({"required": ["a"], "properties": {"a": {"pattern": "^%%$"}}}, "specify --params"),
+        (
+            {"type": "object"},
+            "check failed: folder is needed, with params generated from its schema, {}: specify",
+        ),
+    ],
+)
+def test_untested_effect_is_reported_and_fails_with_strict(
+    schema: Schema, reason: str, tmp_path: Path
+) -> None:
+    path = write_faulty_plugin(tmp_path, schema=schema)
+    strict = verify(tmp_path, path, "--strict")
+    assert strict.returncode == 1
+    assert f"; its effect on the target was not tested: {reason}" in strict.stdout.splitlines()[-1]
+    if schema is None:  # only once, since each run takes seconds
+        completed = verify(tmp_path, path)
+        assert (completed.returncode, completed.stdout) == (0, strict.stdout)
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_signal_stops_verify_and_the_plugin(number: signal.Signals, tmp_path: Path) -> None:
+    path = tmp_path / "preflight-plugin-demo"
+    path.write_text("#!/bin/sh\necho $$ >pid.new && mv pid.new pid\nexec sleep 300\n")
+    path.chmod(0o755)
+    pid_file = tmp_path / "pid"
+    with subprocess.Popen(
+        [HEADLESS, "plugin", "verify", str(path)],
+        cwd=tmp_path,
+        env=environment(tmp_path),
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    ) as command:
+        try:
+            wait_until(pid_file.is_file)
+            command.send_signal(number)
+            assert command.wait(TIMEOUT_S) == 130
+            wait_until(lambda: gone([int(pid_file.read_text())]))
+        finally:
+            command.kill()

@@ -32,3 +32,21 @@ def test_plugin_without_operations_passes_as_untested(tmp_path: Path) -> None:
     code, report = verify_probe(tmp_path, {}, "--strict")
     assert code == 0, report
     assert "was not tested: check and apply used no handle operation" in report
+
+
+def test_strict_fails_until_the_printed_line_is_an_answer(tmp_path: Path) -> None:
+    code, report = run(tmp_path, {"marks": True}, "--strict")
+    assert code == 1
+    assert """not tested: no answer for 'player "status"'""" in report
+    assert "Only a run from the same checkout" in report
+    (line,) = [line for line in report.splitlines() if line.startswith("- ")]
+    answers = line.replace('"stdout": ""', '"stdout": "running"') + "\n- {match: reload}\n"
+    (tmp_path / "answers.yml").write_text(answers)
+    code, report = run(tmp_path, {"marks": True}, "--strict", "--answers", "answers.yml")
+    assert code == 0, report
+
+
+def test_listed_script_does_not_show_a_secret_param(tmp_path: Path) -> None:
+    _, report = run(tmp_path, {"login": "open-sesame"})
+    assert '{"match": "player login --password ",' in report
+    assert "open-sesame" not in report

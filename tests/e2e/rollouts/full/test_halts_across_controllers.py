@@ -1,13 +1,88 @@
-"""The expensive tests of ``../test_halts_across_controllers.py``."""
+"""Halts, restarts and reviews outlast a change of preflight's release or of the platform."""
 
+import json
 import shutil
+from pathlib import Path
 
 import pytest
 
-from tests.e2e.rollouts.test_halts_across_controllers import HEALTH, WAVES
-from tests.e2e.rollouts.test_halts_across_controllers import fleet as fleet
-from tests.e2e.rollouts.test_halts_across_controllers import release_0_12 as release_0_12
-from tests.e2e.rollouts.test_halts_across_controllers import releases as releases
+import preflight as engine
+from tests.support.command import environment, preflight
+from tests.support.releases import Release
+from tests.support.site import Site, sh
+
+pytestmark = pytest.mark.xdist_group("two-controllers")  # compile the releases once
+
+WAVES = ("--waves", "1,rest", "--soak", "0")
+HEALTH = [sh("! grep -qs bad {{ target.name }}.title {{ target.name }}.page")]
+
+
+class Fleet(Site):
+    def __init__(self, folder):
+        super().__init__(folder)
+        self.targets("a", "b")
+        self.edit("preflight.yml", '{"inv', '{warnings: {rollout_stopped: error}, "inv')
+
+    def show(self, title="good", page="good"):
+        self.write("page.html", page)
+        inputs = {"title": "{{ heading }}", "page": "page.html"}
+        sign = {"name": "Sign", "uses": "preflight/sign", "with": inputs}
+        self.playbook(sign, vars={"heading": title}, health=HEALTH, targets="all")
+
+    def run_on(self, path, *args, code=0):
+        env = environment(self.folder, PYTHONPATH=str(path), PYTHONWARNINGS="ignore")
+        outcome = preflight(self.folder, *args, env=env)
+        assert outcome.code == code, outcome.out + outcome.err
+        return " ".join((outcome.out + outcome.err).split())
+
+    def apply_on(self, path, *flags, code=0):
+        return self.run_on(path, "apply", "site.yml", *flags, code=code)
+
+
+def add_action(package, word):
+    """Give a release a built-in action whose steps and inputs are named after ``word``."""
+    title, page = f"Title {word}", f"Page {word}"
+    restart = sh("[ ! -e stuck ] && echo " + word + " >>{{ target.name }}.restarts")
+    tasks = [
+        {"name": title, "file": {"dest": "{{ target.name }}.title", "content": "{{ title }}"}},
+        {"name": page, "file": {"dest": "{{ target.name }}.page", "src": "{{ page }}"}},
+        {"name": "Script", "file": {"dest": "script", "src": "script.sh", "create_only": True}},
+        {"name": f"Restart {word}", "on_change": [title, page], **restart},
+    ]
+    inputs = {name: {"default": ""} for name in ("title", "page", word)}
+    folder = package / "builtin_actions/sign"
+    folder.mkdir()
+    (folder / "script.sh").write_text(word)
+    (folder / "action.yml").write_text(json.dumps({"inputs": inputs, "tasks": tasks}))
+
+
+@pytest.fixture(scope="module")
+def releases(tmp_path_factory):
+    """Two copies of today's engine, as ``PYTHONPATH``."""
+    roots = [tmp_path_factory.mktemp("release") for _ in range(2)]
+    for number, root in enumerate(roots):
+        package = shutil.copytree(Path(engine.__file__).parent, root / "preflight")
+        add_action(package, f"v{number}")
+        init = package / "__init__.py"
+        init.write_text(init.read_text().replace(engine.__version__, f"9.{number}.0"))
+    return roots
+
+
+@pytest.fixture(scope="module")
+def release_0_12(tmp_path_factory):
+    root = tmp_path_factory.mktemp("release")
+    path = Release("0.12.0", root).path
+    add_action(root / "core/preflight", "v0")
+    return path
+
+
+@pytest.fixture
+def fleet(tmp_path):
+    fleet = Fleet(tmp_path)
+    for name in ("a.title", "a.page", "b.title", "b.page", "script"):
+        fleet.write(name, "good")
+    return fleet
+
 
 PLUGIN = """#!/usr/bin/env python3
 from preflight_sdk import ApplyResult, CheckResult, serve
@@ -91,3 +166,33 @@ def test_plugin_digests_of_0_12_match_on_their_platform(fleet, platforms, releas
     apply = platforms[0], "apply", "--reviewed", "r.json"
     assert "a halt is open at a" in fleet.run_on(*apply, code=1)  # whatever was edited
     assert "1 changed" in fleet.run_on(*apply, "--ignore-warning", "rollout_stopped")
+
+
+@pytest.mark.parametrize("part", ["title", "page"])
+def test_a_halt_outlasts_an_upgrade(fleet, releases, part):
+    earlier, later = releases
+    fleet.show(**{part: "bad"})
+    fleet.apply_on(earlier, *WAVES, code=1)
+    status = fleet.run_on(later, "status", "--output", "json")
+    assert '"edited"' not in status
+    assert "last ran with another release" in status
+    assert "a halt is open at a" in fleet.apply_on(later, code=1)
+    assert fleet.read(f"b.{part}") == "good"
+    fleet.show(**{part: "fixed"})
+    fleet.apply_on(later, *WAVES)
+    assert fleet.read(f"b.{part}") == "fixed"
+
+
+@pytest.mark.parametrize("ending", ["revert", "without", "ignore"])
+def test_halt_of_0_12_lasts_until_a_rollout_ends_it(fleet, releases, release_0_12, ending):
+    later = releases[1]
+    fleet.show("bad")
+    fleet.apply_on(release_0_12, *WAVES, code=1)
+    assert "a halt is open at a" in fleet.apply_on(later, code=1)
+    assert fleet.read("b.title") == "good"
+    if ending != "ignore":
+        fleet.show("good" if ending == "revert" else "fixed")
+        fleet.apply_on(later, *WAVES, *(["-t", "!a"] if ending == "without" else []))
+    fleet.show("next", "next")
+    fleet.apply_on(later, *(["--ignore-warning", "rollout_stopped"] if ending == "ignore" else []))
+    assert fleet.read("b.title") == "next"

@@ -1,5 +1,6 @@
 """The expensive tests of ``../test_watch_health.py``."""
 
+import json
 import signal
 from contextlib import contextmanager
 
@@ -7,6 +8,7 @@ import psutil
 import pytest
 
 from tests.e2e.rollouts.test_watch_health import (
+    BAD_TASKS,
     HANG,
     HANGING_CHECK,
     PLAYER,
@@ -92,3 +94,20 @@ def test_one_bad_look_of_a_slow_visit_counts_once(site, server):
         for _ in range(3):
             wait_until(lambda: next_pass() == ["unhealthy"])
     assert server.alerts() == []
+
+
+@pytest.mark.parametrize("fault", BAD_TASKS)
+def test_health_is_judged_if_a_task_cannot_be_planned(site, fault):
+    playbook(site, BAD_TASKS[fault])
+    playbook(site, BAD_TASKS[fault], health=[], name="base.yml")
+    touch(site, "dark-a")
+    assert one_pass(site) == ["unhealthy", "check_failed", "check_failed"]
+    assert conditions(site) == ["unhealthy", "healthy", "healthy"]
+
+
+def test_an_ordinary_pass_logs_in_and_judges_once(site):
+    playbook(site, sh("true"))
+    one_pass(site, code=0)
+    (record,) = site.folder.glob(".preflight/runs/*/events.ndjson")
+    types = [json.loads(line)["type"] for line in record.read_text().splitlines()]
+    assert types.count("target_ready") == types.count("health_checked") == 3

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
 import shutil
 from pathlib import Path
 from unittest import mock
@@ -12,6 +13,8 @@ import pytest
 
 from preflight.run.target import prefetch
 from preflight.run.task import check_batching
+from preflight.targets.posix import lease
+from preflight.targets.ssh.connection import Channel
 from preflight.targets.ssh.shell import RemoteShell
 from preflight.transfers.delta.estimate import estimate_savings
 from tests.e2e.ssh.test_cost import pytestmark as pytestmark
@@ -99,3 +102,28 @@ async def test_only_an_operators_check_estimates(servers, folder, tmp_path, monk
     assert not task.get("to_save_bytes")
     assert (await site.run(review=check.approve())).code == 0
     assert estimate.call_count == 1
+
+
+@pytest.mark.parametrize("name", ["picture.jpg", "data.pak"])
+async def test_a_new_picture_takes_one_script_and_no_channel(folder, tmp_path, monkeypatch, name):
+    scripts = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
+    channels = mock.create_autospec(Channel.open, side_effect=Channel.open)
+    monkeypatch.setattr(RemoteShell, "run", scripts)
+    monkeypatch.setattr(Channel, "open", channels)
+    monkeypatch.setattr(lease, "LEASE_S", 3600.0)
+    (tmp_path / name).write_bytes(os.urandom(3_000_000))
+    task, costs = {"file": {"dest": str(folder / name), "src": name}}, []
+    with sshd() as server:
+        for status in ("changed", "ok"):
+            before = Usage.of(server), scripts.call_count, channels.call_count
+            (finished,) = await run_tasks(ssh_target(server, heartbeat_s=3600), tmp_path, task)
+            assert finished.status == status
+            processes = Usage.of(server).since(before[0]).processes
+            costs.append(
+                (processes, scripts.call_count - before[1], channels.call_count - before[2])
+            )
+    processes, more_scripts, more_channels = (new - same for new, same in zip(*costs, strict=True))
+    assert processes <= 12
+    assert more_scripts <= 2  # one of them writes the change note
+    assert more_channels == 0
+    assert (folder / name).read_bytes() == (tmp_path / name).read_bytes()

@@ -9,7 +9,7 @@ from preflight.modules import BUILTINS
 from tests.e2e.ssh.test_doctor import LOGIN, with_program
 from tests.e2e.ssh.test_doctor import pytestmark as pytestmark
 from tests.e2e.ssh.test_doctor import server as server
-from tests.support.doctor import OPERATIONS, diagnosed, steps
+from tests.support.doctor import OPERATIONS, assert_fails_at, diagnosed, steps
 from tests.support.doctor import short_pause as short_pause
 from tests.support.ssh_fixtures import host_of
 from tests.support.sshd import PASSWORD
@@ -64,3 +64,23 @@ async def test_cancel_during_a_change_removes_the_resource(server, monkeypatch):
     assert existed == [True, False]
     assert accounts(server) == before
     assert [result.status for result in results[-3:]] == ["cancelled", "ok", "ok"]
+
+
+@pytest.mark.parametrize(
+    ("fields", "step", "text"),
+    [
+        ({"private_key": "/no/such/key"}, "settings", "/no/such/key"),
+        ({"address": "empty..label"}, "name", "not a valid host name"),
+        ({"username": "unknown"}, "login", "refused"),
+    ],
+)
+async def test_wrong_host_field(server, fields, step, text):
+    assert_fails_at(await diagnosed(host_of(server, **fields)), step, text)
+
+
+async def test_full_disk(servers, folder):
+    script = 'case $* in *pfdoctor*) echo No space left >&2; exit 1; esac; exec /bin/mkdir "$@"'
+    server = with_program(servers, folder, "mkdir", script)
+    report = await diagnosed(host_of(server), modules=True)
+    assert_fails_at(report, "file", "No space left")
+    assert steps(report, "skipped") == ["modules"]

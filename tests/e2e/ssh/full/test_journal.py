@@ -5,8 +5,9 @@ import json
 from tests.e2e.ssh.test_journal import OWN_HOME
 from tests.e2e.ssh.test_journal import pytestmark as pytestmark
 from tests.support.bench_run import Usage
+from tests.support.journals import assert_journal_is_bounded
 from tests.support.releases import Release
-from tests.support.ssh_fixtures import host_of
+from tests.support.ssh_fixtures import host_of, ssh_target
 from tests.support.sshd import sshd
 
 COUNT_SCRIPTS = """
@@ -45,3 +46,8 @@ def test_only_a_change_costs_more_than_in_0_18_and_one_round_trip(folder, tmp_pa
     for earlier, now in zip(costs[1:3], costs[4:], strict=True):
         assert now[0] <= earlier[0]
         assert now[1] <= earlier[1]
+
+
+async def test_a_journal_is_bounded(servers):
+    async with ssh_target(servers.isolated(OWN_HOME), "free", name="bounded") as target:
+        await assert_journal_is_bounded(target)

@@ -1,5 +1,7 @@
 """The expensive tests of ``../test_login_key.py``."""
 
+import subprocess
+
 import pytest
 
 from preflight.doctor.login_key import KeyInstallError, create_key, find_key, install_key
@@ -61,3 +63,18 @@ async def test_a_windows_administrators_key_goes_into_the_shared_file(tmp_path):
         machine["users"] = {server.me: {"member": ["S-1-5-32-544"]}}
         assert await install_key(host_of(server, password="unused"), key) is False
     assert file.read_text() == f"{key.line}\n"
+
+
+async def test_a_new_key_works_for_openssh_and_other_keys_stay(server, ssh_folder, tmp_path):
+    host, keys = with_password(server), server.home("plain") / ".ssh/authorized_keys"
+    keys.parent.mkdir(exist_ok=True)
+    keys.write_bytes(colleague := new_key(tmp_path / "anna").export_public_key().strip())
+    subprocess.run(["chown", "-R", f"--reference={server.home('plain')}", keys.parent], check=True)
+    assert await find_key(host) is None
+    key = create_key()
+    assert await find_key(host) == key
+    assert [await install_key(host, key) for _ in range(2)] == [False, False]
+    assert keys.read_text().splitlines() == [colleague.decode(), key.line]
+    options = ["-Fnone", "-oBatchMode=yes", f"-oUserKnownHostsFile={server.known_hosts()}"]
+    login = ["-i", ssh_folder / "id_ed25519", f"-p{server.port}", "plain@127.0.0.1"]
+    subprocess.run(["ssh", *options, *login, "true"], check=True)

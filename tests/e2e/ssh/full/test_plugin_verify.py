@@ -1,15 +1,24 @@
 """The expensive tests of ``../test_plugin_verify.py``."""
 
 import json
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 
-from tests.e2e.ssh.test_plugin_verify import shared as shared
 from tests.support.command import preflight
 from tests.support.fleet import inventory, write_project
 from tests.support.pages import files
 from tests.support.probe_plugin import write
 from tests.support.sshd import PASSWORD, sudo_skip_reason
+
+
+@pytest.fixture
+def shared():
+    """A folder in which the server's account may write."""
+    with TemporaryDirectory() as name:
+        Path(name).chmod(0o777)
+        yield Path(name)
 
 
 def test_first_plugin_of_the_manual_passes_over_ssh(servers, tmp_path, shared):
@@ -43,3 +52,25 @@ def test_become_user_is_told_to_the_plugin_and_runs_its_commands(servers, tmp_pa
     outcome = preflight(tmp_path, *verify, "-t", "a", "--become-user", "plain")
     statuses = {each["id"]: each["status"] for each in json.loads(outcome.out)["requirements"]}
     assert (statuses["V2-IM-01"], statuses["V2-EX-01"]) == ("passed", "passed"), outcome.out
+
+
+@pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason())
+def test_plugin_that_needs_sudo_passes_with_become(servers, tmp_path, shared):
+    config = inventory(servers.isolated(), ["a", "plain"])
+    for host, account in zip(config["inventory"]["hosts"], ["asks", "plain"], strict=True):
+        host.update(username=account, vars={"become_password": PASSWORD})
+    write_project(tmp_path, config)
+    write(tmp_path, declarations="supports_become = True")
+    (shared / "private").mkdir(mode=0o700)
+    file = shared / "private/setting"
+    params = {
+        "check": f"CheckResult(handle.run_command('test -e {file}').exit_code != 0)",
+        "apply": f"handle.run_command('touch {file}', check=True) and ApplyResult(ctx.become)",
+    }
+    verify = "plugin", "verify", "probe", "--params", json.dumps(params), "--strict"
+    verify += "--reset", f"rm -f {file}", "--look", f"ls {file.parent}"
+    outcome = preflight(tmp_path, *verify, "-t", "a", "--become")
+    assert outcome.code == 0, outcome.out + outcome.err
+    assert preflight(tmp_path, *verify, "-t", "a").code == 1
+    refused = preflight(tmp_path, *verify, "-t", "plain", "--become")
+    assert (refused.code, "sudo" in refused.err) == (2, True), refused

@@ -1,6 +1,7 @@
 """The expensive tests of ``../test_screenshot.py``."""
 
 import json
+from shlex import quote
 
 from PIL import Image
 
@@ -42,3 +43,33 @@ async def test_captures_the_kiosk_as_its_user_or_through_sudo(server, tmp_path):
             assert_shows_grid(image)
         assert f'<img src="{name}.png"' in (gallery / "index.html").read_text()
     assert not any(path.stat().st_mode & 0o077 for path in (gallery, *gallery.glob("[!.]*")))
+
+
+async def test_the_screen_module_judges_the_kiosk(server, tmp_path):
+    login = {"address": "127.0.0.1", "port": server.port, "private_key": str(server.key_file)}
+    hosts = [{"name": name, "username": name, **login} for name in ("plain", "free", "asks")]
+    (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+
+    def health(targets="plain", **params):
+        check = {"screen": {"interval": "10ms", **params}}
+        (tmp_path / "site.yml").write_text(json.dumps({"health": [check]}))
+        outcome = preflight(tmp_path, "health", "site.yml", "-t", targets, "--output", "json")
+        events = [json.loads(line) for line in outcome.out.splitlines()]
+        found = sorted((e for e in events if "verdict" in e), key=lambda e: e["target"])
+        assert outcome.code == any(event["verdict"] != "healthy" for event in found)
+        return [f"{event['verdict']}: {event.get('reason', '')}" for event in found]
+
+    assert health()[0].startswith("unknown: screen: cannot capture the screen: no X11")
+    async with ssh_target(server, "plain") as kiosk:
+        await kiosk.exec(START_X)
+        on_screen = "export DISPLAY=:71 XAUTHORITY=~/cookie;"
+        await kiosk.exec(f"{on_screen} xsetroot -solid white")
+        assert health() == ["unhealthy: screen: the screen stayed blank (#ffffff) for 3 frames"]
+        await kiosk.exec(f"{on_screen} {DRAW_GRID}")
+        asks, free, plain = health("asks,free,plain")
+        assert (asks[:7], free, plain) == ("unknown", "healthy: ", "healthy: ")
+        assert health(motion=True) == ["unhealthy: screen: the screen did not move for 3 frames"]
+        assert health(display=":72")[0].startswith("unknown")
+        play = f"while xsetroot -solid black && sleep 0.1 && {DRAW_GRID}; do sleep 0.1; done"
+        await kiosk.exec(f"{on_screen} setsid sh -c {quote(play)} </dev/null >/dev/null 2>&1 &\n")
+        assert health(motion=True, frames=100) == ["healthy: "]

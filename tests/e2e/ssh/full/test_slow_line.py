@@ -12,9 +12,10 @@ import pytest
 from preflight.control import bind_kill_event
 from preflight.targets.ssh import files as ssh_files
 from preflight.targets.ssh import streams
-from tests.e2e.ssh.test_slow_line import put_midway
+from tests.e2e.ssh.test_slow_line import get_midway, put_midway
 from tests.e2e.ssh.test_slow_line import pytestmark as pytestmark
 from tests.support.ssh_fixtures import Servers, ssh_over
+from tests.support.streams import MIB
 from tests.support.tcp_proxy import proxy
 from tests.support.waiting import advance_clock, default_timeout, eventually
 
@@ -102,3 +103,37 @@ async def test_kill_interrupts_the_wait_for_cleanup(
             await putting
         line.thaw()
         assert (await target.exec(f"ls -A {folder}; echo on")).text == "on\n"
+
+
+async def test_a_cancelled_download_leaves_little_in_the_way_of_the_next_command(servers, folder):
+    server = servers.get()
+    async with default_timeout(), proxy(server.port) as line, ssh_over(line, server) as target:
+        getting = await get_midway(target, line, folder)
+        getting.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await getting
+        line.rate = 0
+        assert (await target.exec("echo on")).text == "on\n"
+        assert line.received_bytes < MIB
+
+
+@pytest.mark.parametrize("script", ["yes 'a line of a command that never stops'", "cat {}"])
+async def test_a_cancel_does_not_wait_for_megabytes_of_output(
+    servers: Servers, folder: Path, script: str
+) -> None:
+    """Output in flight arrives before the reply to the cancel."""
+    (folder / "f").write_bytes(bytes(20_000_000))  # 50 s
+    server = servers.get()
+    async with (
+        default_timeout(),
+        proxy(server.port) as line,
+        ssh_over(line, server) as target,
+    ):
+        line.rate = 400_000
+        running = asyncio.ensure_future(target.exec(script.format(folder / "f")))
+        await eventually(lambda: line.received_bytes >= 200_000)
+        running.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await running
+        assert (await target.exec("echo on")).text == "on\n"
+        assert line.received_bytes < 10_000_000

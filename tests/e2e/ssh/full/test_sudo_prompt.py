@@ -1,17 +1,31 @@
-"""The expensive tests of ``../test_sudo_prompt.py``."""
+"""On a terminal, a run asks for the password that the real sudo wants."""
 
 import json
 
 import pytest
 
-from tests.e2e.ssh.test_sudo_prompt import PROMPT
-from tests.e2e.ssh.test_sudo_prompt import project as project
-from tests.e2e.ssh.test_sudo_prompt import pytestmark as pytestmark
 from tests.support.command import preflight
 from tests.support.on_terminal import finish, on_terminal, start
-from tests.support.sshd import PASSWORD
-from tests.support.sudo_project import store_old_password
+from tests.support.sshd import PASSWORD, sudo_skip_reason
+from tests.support.sudo_project import (
+    IS_ROOT,
+    files_with_password,
+    store_old_password,
+    write_project,
+)
 from tests.support.waiting import wait_until
+
+pytestmark = pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
+
+PROMPT = "Esc declines): "
+
+
+@pytest.fixture
+def project(servers, tmp_path):
+    folder = tmp_path / "project"
+    folder.mkdir()
+    write_project(folder, servers.isolated(), one="asks", two="asks", free="free")
+    return folder
 
 
 def test_a_wrong_password_asks_again_and_the_wait_is_no_timeout(project):
@@ -79,3 +93,28 @@ def test_nothing_is_asked_without_a_need_or_a_terminal(project):
     done = preflight(project, "apply", "site.yml")
     assert done.code == 1
     assert "set become_password" in done.out
+
+
+@pytest.mark.parametrize("processes", ["1", "2"])
+def test_one_answer_serves_all_machines_and_is_kept_nowhere(project, tmp_path, processes):
+    (tmp_path / "leak").write_text(PASSWORD)
+    leak = {"name": "Leak", "shell": {"cmd": "cat", "args": [str(tmp_path / "leak")]}}
+    (project / "site.yml").write_text(json.dumps({"become": True, "tasks": [IS_ROOT, leak]}))
+    flags = (
+        "--processes",
+        processes,
+        "--debug",
+        "--trace-wire",
+        "wire.ndjson",
+        "-v",
+        "-t",
+        "one,two",
+    )
+    command = start(project, "apply", "site.yml", *flags)
+    command.until(PROMPT)
+    command.type(f"{PASSWORD}é\x7f\x1b[D\r")
+    done = finish(command)
+    assert (done.code, done.out.count(PROMPT)) == (0, 1), done
+    assert "***" in done.out
+    assert "pässword" not in command.shown
+    assert files_with_password(project) == []

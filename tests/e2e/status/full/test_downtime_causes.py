@@ -11,6 +11,8 @@ from preflight.watch.history import NOT_KNOWN
 from tests.e2e.status.test_downtime_causes import verdicts
 from tests.support.site import Site
 
+DISPLAY = ":583"
+
 
 def test_no_network_for_every_address_is_not_known(tmp_path):
     if subprocess.call(["unshare", "-rnm", "true"]):
@@ -31,3 +33,14 @@ def test_no_network_for_every_address_is_not_known(tmp_path):
     result = subprocess.run(command, cwd=site.folder, stdout=subprocess.PIPE, check=False)
     assert {target["status"] for target in json.loads(result.stdout)["targets"]} == {"offline"}
     assert verdicts(site) == {host["name"]: cases[host["address"]] for host in hosts}
+
+
+@pytest.mark.parametrize("keys", [{}, {"for_each": [1]}], ids=["plain", "loop"])
+def test_absent_display_is_down_but_its_health_stays_unknown(tmp_path, keys):
+    site = Site(tmp_path)
+    site.targets("a")
+    check = {"screen": {"display": DISPLAY}, **keys}
+    site.playbook({"debug": {"msg": "hi"}}, health=[check], targets=["all"])
+    (target,) = json.loads(site.run("watch", "--output", "json", code=1))["targets"]
+    assert target["status"] == "unknown"
+    assert verdicts(site) == {"a": "display absent, off or frozen"}

@@ -1,6 +1,9 @@
 """The expensive tests of ``../test_one_verdict.py``."""
 
+import json
 import random
+import re
+import socket
 
 import pytest
 from msgspec.structs import replace
@@ -16,9 +19,30 @@ from preflight_tui.views.status.fleet import totals
 from preflight_tui.views.status.recent_runs import recent_runs, run_result
 from preflight_tui.views.status.verdict import verdict_of
 from preflight_tui.views.text.parts import text_of
-from tests.e2e.status.test_one_verdict import MACHINES, make_site
 from tests.support.command import preflight
+from tests.support.site import Site, sh
 from tests.unit.preflight_tui.views.ci.test_store import store_from
+
+MACHINES = ["a", "b", "c", "away"]
+
+
+def make_site(folder):
+    """A task fails while ``broken-NAME`` exists, and the health check while ``dark-NAME`` does."""
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        port = unused.getsockname()[1]
+    hosts = [{"name": name, "transport": "local"} for name in MACHINES[:-1]]
+    hosts.append({"name": "away", "address": "127.0.0.1", "port": port, "ssh_config": False})
+    site = Site(folder)
+    site.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
+    site.playbook(
+        {"file": {"dest": "page-{{ target.name }}", "src": "page"}},
+        sh("false", unless=["test", "!", "-e", "broken-{{ target.name }}"]),
+        health=[sh("test ! -e dark-{{ target.name }}")],
+        targets="all",
+    )
+    site.write("page", "0")
+    return site
+
 
 BAD_WORDS = {"failed", "unhealthy", "offline"}
 
@@ -77,3 +101,16 @@ async def test_every_view_agrees_on_each_machine(tmp_path, monkeypatch, seed):
                     assert (word in recent) == (last_report[name] == word)
         for answer, counts in totals(targets).items():
             assert f"{answer}: {', '.join(text_of(each.parts) for each in counts)}" in status
+
+
+def test_the_reason_begins_with_the_finding_whatever_the_check_is_called(tmp_path):
+    site = make_site(tmp_path)
+    site.playbook(
+        sh("true"),
+        health=[{"name": "Hall: player runs", **sh("echo frozen >&2; exit 1")}],
+        targets="a",
+    )
+    site.run("health", "site.yml", code=1)
+    assert re.search(r'  frozen [^:]*, in "Hall: player runs"', site.run("status", "a"))
+    (target,) = json.loads(preflight(tmp_path, "status", "a", "--output", "json").out)
+    assert [*target["health"]] == ["verdict", "reason", "at", "run_id", "playbook"]

@@ -2,7 +2,13 @@
 
 import json
 
-from tests.e2e.status.test_status import run
+from tests.support.command import preflight
+
+
+def run(folder, *args):
+    outcome = preflight(folder, *args)
+    assert outcome.code == 0, outcome
+    return outcome.out
 
 
 def status(folder):
@@ -37,3 +43,31 @@ def test_init_adds_no_example_to_an_existing_project(tmp_path):
     run(tmp_path, "init")
     assert (tmp_path / "preflight.yml").read_text() == "project: mine"
     assert not (tmp_path / "site.yml").exists()
+
+
+def test_a_new_project_never_changes_the_controller_by_accident(tmp_path):
+    run(tmp_path, "init")
+    (tmp_path / "kiosk.yml").write_text("tasks: [{file: {dest: page, content: x}}]")
+    refused = preflight(tmp_path, "apply", "kiosk.yml")
+    assert (refused.code, "no machine yet" in refused.err) == (2, True)
+    run(tmp_path, "check", "kiosk.yml", "-t", "this-machine")
+
+    config = tmp_path / "preflight.yml"
+    lobby = "  hosts:\n    - {name: lobby, transport: none}\n"
+    config.write_text(config.read_text().replace("  hosts:\n", lobby))
+    assert "this-machine" not in run(tmp_path, "inventory", "list")
+    for playbook in ("kiosk.yml", "site.yml"):
+        assert "lobby" in preflight(tmp_path, "apply", playbook).out
+    assert not (tmp_path / "page").exists()
+    assert not (tmp_path / "example-kiosk").exists()
+
+
+def test_init_overwrites_nothing_and_follows_no_dangling_link(tmp_path):
+    (tmp_path / "site.yml").write_text("mine")
+    (tmp_path / "schemas").mkdir()
+    (tmp_path / "schemas/action.json").symlink_to(tmp_path / "elsewhere")
+    assert "kept    site.yml" in run(tmp_path, "init")
+    assert (tmp_path / "site.yml").read_text() == "mine"
+    assert not (tmp_path / "elsewhere").exists()
+    schema = (tmp_path / "preflight.yml").read_text().splitlines()[0].partition("$schema=")[2]
+    assert "inventory" in json.loads((tmp_path / schema).read_text())["properties"]

@@ -1,5 +1,7 @@
 """The expensive tests of ``../test_action_inputs.py``."""
 
+import re
+
 import pytest
 
 from tests.e2e.validation.test_action_inputs import MARK, MENU, blocks, kiosk, validate
@@ -100,3 +102,49 @@ def test_kiosk_that_may_apply_is_valid(site, inputs):
     site.write("screens.csv", "name,address\ncafe,127.0.0.1\n")
     site.playbook(kiosk(**inputs), become=True)
     assert validate(site) == ""
+
+
+@pytest.mark.parametrize(("old", "new"), [("90", "-90"), ("90", "90.0"), (MENU, "htps://a.org")])
+def test_bad_cell_is_named(site, old, new):
+    site.edit("screens.csv", old, new)
+    assert re.search(f"on cafe, .*{new}.* in screens.csv", validate(site, code=2))
+
+
+def test_bad_hours_name_their_file_and_a_password_is_not_shown(site):
+    site.edit("preflight.yml", "inventory:", "inventory:\n  vars_dir: .")
+    site.write("host_vars/cafe.yml", "{hours: [daily], url: 'https://me:hun/ter2@a.org'}")
+    site.playbook(kiosk(url="{{ url }}", screen_hours="{{ hours | default([]) }}"))
+    output = validate(site, code=2)
+    assert "correct hours in host_vars/cafe.yml" in output
+    assert "correct url in host_vars/cafe.yml" in output
+    assert "ter2" not in output
+
+
+@pytest.mark.parametrize(
+    ("inputs", "blank"),
+    [({}, "lobby"), ({"state": "stopped"}, "lobby, cafe"), ({"command": ""}, "lobby, cafe")],
+)
+def test_content_may_be_empty_where_an_own_app_runs(site, inputs, blank):
+    inputs = {"name": "quiz", "username": "kiosk", "command": "quiz"} | inputs
+    app = {"uses": "preflight/linux-app", "with": inputs, "when": "target.name == 'cafe'"}
+    site.playbook(kiosk(url="{{ page | default('') }}"), app)
+    assert f"empty url on {blank}, which" in validate(site, code=2)
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_column_that_the_playbook_reads_is_its_own(site, is_read):
+    site.write(
+        "screens.csv",
+        "name,address,ssh_config,user,site_folder,media_folder,screen_hours,rotate\n"
+        "cafe,127.0.0.1,false,a,b,c,d,90\n",
+    )
+    site.write(
+        "a.j2", "{{ user ~ site_folder ~ films ~ screen_hours ~ rotate }}" if is_read else "user"
+    )
+    reader = {"file": {"dest": "/tmp/a", "content_template": "a.j2"}}
+    site.playbook(kiosk(url=MENU), reader, vars={"films": "{{ media_folder }}"})
+    unread = set() if is_read else {"site_folder", "media_folder", "screen_hours"}
+    assert set(re.findall(r"the (?:column|variable) '(\w+)'", validate(site))) == {
+        "rotate",
+        *unread,
+    }

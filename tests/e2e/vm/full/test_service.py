@@ -1,4 +1,4 @@
-"""The expensive tests of ``../test_service.py``."""
+"""The ``service`` module against real systemd. Each test uses units of its own."""
 
 import asyncio
 
@@ -11,10 +11,29 @@ from preflight.errors import ModuleError
 from preflight.interfaces.target import Become
 from preflight.modules import BUILTINS, service
 from preflight.project.inventory.hosts import Host
-from tests.e2e.vm.test_service import ETC, LIB
-from tests.e2e.vm.test_service import mask_generators as mask_generators
-from tests.e2e.vm.test_service import pytestmark as pytestmark
 from tests.support.doctor import steps
+from tests.support.vm import SHARED_VM
+
+pytestmark = SHARED_VM
+
+ETC, LIB = "/etc/systemd/system", "/usr/lib/systemd/system"
+# Under emulation, even /bin/false can outlast the second that the module waits.
+SLEEP_UNTIL_EXIT = """
+sleep() {
+  while systemctl is-active --quiet "$unit" &&
+    [ "$(systemctl show -p InvocationID "$unit")" = "$invocation" ]; do :; done
+}
+"""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def mask_generators(vm):
+    """Skip systemd's generators until the next boot, because every reload would run them all."""
+    vm.run("""
+        mkdir -p /run/systemd/system-generators; cd /run/systemd/system-generators
+        touch $(ls /usr/lib/systemd/system-generators)
+    """)
+
 
 DAEMON = "[Install]\nWantedBy=multi-user.target\n[Service]\nType=exec\nExecStart=/bin/sleep 1d\n"
 OVERRIDE = "[Service]\nExecStart=\nExecStart=/bin/sleep 2d\n"
@@ -307,3 +326,22 @@ async def test_instance_of_an_own_template_is_disabled_and_not_masked(vm, bench)
     vm.run("systemctl --no-reload enable mine@left")
     await bench.converge("service", name="mine@left", startup_type="disabled")
     assert state(vm, "mine@left") == "inactive disabled"
+
+
+@pytest.mark.parametrize(
+    ("name", "settings", "message"),
+    [
+        ("exits", "", "did not stay running and is now failed"),
+        ("loops", "Restart=always", "did not stay running"),
+        ("forks", "Type=forking", "Job for forks.service failed"),
+    ],
+)
+async def test_crashing_service_fails_and_shows_its_journal(
+    vm, bench, monkeypatch, name, settings, message
+):
+    monkeypatch.setattr(service, "_CONFIRM_RUNNING", SLEEP_UNTIL_EXIT + service._CONFIRM_RUNNING)
+    vm.write(f"{ETC}/{name}.service", f"[Service]\nExecStart=/bin/false\n{settings}\n")
+    with pytest.raises(ModuleError, match=message):
+        await bench.apply("service", name=name, state="running")
+    vm.run(f"systemctl stop {name}")
+    assert any(f"systemd[1]: {name}.service: Failed with" in line for _, line in bench.lines)

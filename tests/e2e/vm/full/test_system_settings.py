@@ -1,9 +1,11 @@
-"""The expensive tests of ``../test_system_settings.py``."""
+"""Groups, host name, time zone, ufw and user units on a real Debian system."""
 
 import pytest
 
 from preflight.errors import ModuleError
-from tests.e2e.vm.test_system_settings import pytestmark as pytestmark
+from tests.support.vm import SHARED_VM
+
+pytestmark = SHARED_VM
 
 
 async def test_group(vm, bench):
@@ -85,3 +87,10 @@ async def test_ufw_rule_is_repaired_and_never_locks_out(vm, bench, project):
     assert "--dport 22 -s 10.0.2.0/24 -j ACCEPT" in vm.run("cat /etc/ufw/user.rules")
     project.write({"firewall_rule": {**ssh, "ensure": "absent"}})
     assert "could lock out SSH from 10.0.2.2 to port 22" in project.run("apply", code=1)
+
+
+async def test_hostname_tells_cloud_init_to_keep_the_name(vm, bench):
+    vm.run("mkdir -p /etc/cloud/cloud.cfg.d")
+    await bench.converge("hostname", name="kiosk")
+    settings = vm.run("cat /etc/cloud/cloud.cfg.d/*.cfg; rm -r /etc/cloud")
+    assert settings == 'preserve_hostname: true\nfqdn: "kiosk"'

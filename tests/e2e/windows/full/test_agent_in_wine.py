@@ -135,3 +135,51 @@ async def test_update_reuses_a_file_that_the_exhibit_has_open(wine, target, tmp_
         await release(target)
     assert 0 < sum(sent) < UPDATE_BYTES
     assert read_tree(wine.drive_c / "Show") == old | new
+
+
+async def test_gathers_facts_without_wmi(target):
+    facts = await target.facts()
+    assert facts["os"]["name"] == "Windows 10"
+    assert facts["memory"]["total_gb"] > 0
+    assert "C:\\" in [disk["path"] for disk in facts["disks"]]
+
+
+async def test_explains_a_read_only_destination(target, wine):
+    await target.put_file("C:\\protected\\f", b"old")
+    await call(target, r"[IO.File]::SetAttributes('C:\protected\f', 'ReadOnly')")
+    with pytest.raises(TargetError, match=r"read-only: .* attrib -R$"):
+        await target.put_file("C:\\protected\\f", b"new")
+    assert [path.read_bytes() for path in (wine.drive_c / "protected").iterdir()] == [b"old"]
+
+
+@pytest.mark.parametrize(
+    "script", ["[Environment]::Exit(0)", 'Remove-Item "$PSScriptRoot/*.*" -ErrorAction Stop']
+)
+async def test_an_abrupt_exit_or_emptied_temp_folder_is_a_success(target, script):
+    assert (await target.exec(script)).exit_code == 0
+
+
+async def test_sync_ignores_case_and_the_read_only_attribute(wine, target, tmp_path):
+    write_tree(tmp_path / "src", {"en/film": b"new", "de/film": b"neu"})
+    dest = write_tree(wine.drive_c / "Synced", {"EN/film": b"old", "extra/film": b""})
+    (dest / "extra/film").chmod(0o444)
+    (dest / "EN/film").chmod(0o444)
+    async with module_bench(target, tmp_path) as bench:
+        await bench.apply("sync", src="src", dest="C:\\Synced\\", delete=True)
+    assert read_tree(dest) == {"EN": None, "EN/film": b"new", "de": None, "de/film": b"neu"}
+
+
+async def test_follows_the_stored_environment(target):
+    read = "Send-PreflightResult @{ path = $env:Path; user = $env:USERNAME }"
+    before = await call(target, f"$env:Path = 'C:\\own;' + $env:Path; {read}")
+    install = r"""
+        $key = [Microsoft.Win32.Registry]::CurrentUser.CreateSubKey('Environment')
+        $key.SetValue('Path', '%TOOL%\bin', 'ExpandString')
+        $key.SetValue('TOOL', 'C:\%USERNAME%', 'ExpandString')
+        $key.SetValue('USERNAME', 'SYSTEM')
+    """
+    await call(target, install)
+    after = await call(target, read)
+    entries = after["path"].split(";")
+    assert set(entries) == {*before["path"].split(";"), rf"C:\{before['user']}\bin"} - {""}
+    assert (entries[0], after["user"]) == (r"C:\own", before["user"])

@@ -9,12 +9,18 @@ from preflight.interfaces.target import ExecResult
 from preflight.modules.capture import capture
 from preflight.scripting.antivirus import BlockedError
 from preflight.targets.windows.target import WindowsTarget
-from tests.e2e.windows.test_antivirus import COMMAND_LINE, ENGLISH, GERMAN, log_detection
+from tests.e2e.windows.test_antivirus import (
+    COMMAND_LINE,
+    ENGLISH,
+    GERMAN,
+    log_detection,
+    start_error,
+)
 from tests.e2e.windows.test_antivirus import no_log_delay as no_log_delay
 from tests.support.site import Site
-from tests.support.windows.machine import literal
+from tests.support.windows.machine import Machine, literal
 from tests.support.windows.scripts import script
-from tests.support.windows.targets import connect, write_project
+from tests.support.windows.targets import TRANSPORTS, connect, write_project
 
 SCREENSHOT = "HackTool:PowerShell/EmpireGetScreenshot.C"
 # What PowerShell throws when the scan of a script finds something.
@@ -86,3 +92,23 @@ async def test_capture_that_is_ended_on_the_desktop_is_named(server, monkeypatch
         log_detection(server.machine, SCREENSHOT)
         with pytest.raises(BlockedError, match=f"blocked the capture.*{SCREENSHOT}"):
             await capture(target)
+
+
+@pytest.mark.parametrize("transport", TRANSPORTS)
+@pytest.mark.parametrize("start", ["exit 1", "echo 'Zugriff verweigert' >&2; exit 5"])
+async def test_ended_or_denied_start_is_named_from_the_log(tmp_path, transport, start):
+    machine = Machine(tmp_path)
+    machine.install("powershell.exe", start)
+    log_detection(machine, COMMAND_LINE)
+    error = await start_error(machine, transport)
+    assert f"blocked PowerShell: Defender reports {COMMAND_LINE}" in error.message
+    assert error.reason is Reason.ANTIVIRUS
+
+
+@pytest.mark.parametrize("command", ["apply site.yml", "doctor kiosk", "screenshot -t kiosk"])
+def test_commands_name_the_detection(server, tmp_path, command):
+    site = Site(tmp_path)
+    write_project(tmp_path, server, {"shell": {"script": "1"}})
+    server.machine.install("powershell.exe", "exit 1")
+    log_detection(server.machine, COMMAND_LINE)
+    assert COMMAND_LINE in site.run(*command.split(), code=1)

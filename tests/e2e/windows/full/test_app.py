@@ -1,18 +1,19 @@
-"""The expensive tests of ``../test_app.py``."""
+"""``preflight/windows-app``: its launcher in Wine, and the action on the simulated machine."""
 
 import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import psutil
 import pytest
 import yaml
 
 from preflight.errors import ModuleError
-from tests.e2e.windows.test_app import pytestmark as pytestmark
 from tests.support.command import preflight
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
 from tests.support.pages import blocks
+from tests.support.releases import launcher_of
 from tests.support.waiting import wait_until
 from tests.support.windows.apps import ACTIONS, WineApp
 from tests.support.windows.machine import KIOSK_SID
@@ -20,6 +21,8 @@ from tests.support.windows.modules import module_bench
 from tests.support.windows.targets import write_project
 from tests.support.wine import TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
+
+pytestmark = pytest.mark.timeout(900)
 
 TEXT = 'größe & "it\'s" %PATH% \\'
 STUB = b"""
@@ -248,3 +251,28 @@ def test_manual_deploys_an_app_from_a_share(server, tmp_path):
     assert preflight(tmp_path, "check", "site.yml", "--exit-code").code == 0
     tasks[0]["sync"]["app"] = "palyer"
     assert "there is no app 'palyer'; this machine has: player" in deploy(b"333")
+
+
+def test_in_wine_start_takes_over_from_the_launcher_of_release_0_6(tmp_path):
+    with wine_prefix(tmp_path / "prefix") as wine, ThreadPoolExecutor() as pool:
+        program = "import time; print('serving'); time.sleep(900)"
+        show = WineApp(wine, {"command": wine.python_exe, "args": ["-c", program]}, Healthy=0)
+        script = show.folder.parent / "preflight-app.ps1"
+        new_script = script.read_bytes()
+        script.write_bytes(launcher_of("2554447", ".ps1"))
+
+        def control(*args):
+            return wine.run("cmd", "/c", "preflight-app", *args, "show", "2>&1").stdout
+
+        with show.launcher() as old:
+            show.wait_for("serving")
+            script.write_bytes(new_script)
+            assert control("health").startswith("show has been running")
+            started = pool.submit(control, "start")
+            assert old.wait(TIMEOUT_S) == 0
+        wait_until(lambda: not (show.folder / "held").exists(), show.log, TIMEOUT_S)
+        with show.launcher():  # in place of the Task Scheduler
+            assert started.result() == "show is started\n"
+            show.wait_for("serving", 2)
+            assert sum(program in process.cmdline() for process in wine.processes()) == 1
+            assert (show.folder.parent / "changed").read_bytes() == b""

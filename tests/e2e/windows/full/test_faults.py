@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from preflight.errors import PreflightError
+from preflight.errors import PreflightError, TargetUnreachable
 from tests.e2e.windows.test_faults import quick_retries as quick_retries
 from tests.e2e.windows.test_faults import use_target
 from tests.support.command import preflight
@@ -69,3 +69,23 @@ def test_other_targets_finish(server, fake_server, tmp_path):
     for failed in (fake_server, third):
         assert f"WinRM on 127.0.0.1:{failed.port} timed out" in result.out
     assert server.machine.path(r"C:\Exhibit").is_dir()
+
+
+async def test_unknown_fault_at_the_start_of_powershell_is_retried(fake_server):
+    fake_server.inject("Command", 0x8007000E)
+    await use_target(fake_server)
+    assert (fake_server.seen.count("Create"), fake_server.shells.open) == (2, {})
+
+
+async def test_host_timeout_is_the_operation_timeout_of_the_start(fake_server):
+    await use_target(fake_server, timeout=120)
+    assert fake_server.timeouts["Create"] == fake_server.timeouts["Command"] == 120
+    assert fake_server.timeouts["Receive"] == 20
+
+
+async def test_start_is_retried_until_the_host_timeout(fake_server):
+    fake_server.inject("Create", TIMED_OUT, times=10)
+    await use_target(fake_server)
+    fake_server.inject("Create", TIMED_OUT, times=10_000)
+    with pytest.raises(TargetUnreachable, match="raise the host's timeout"):
+        await use_target(fake_server, timeout=1)

@@ -1,24 +1,45 @@
 """The expensive tests of ``../test_kiosk.py``."""
 
 import fcntl
+import json
+import os
 import re
+import subprocess
 from contextlib import contextmanager
 
 import pytest
 import yaml
 
-from tests.e2e.windows.test_kiosk import (
-    apply,
-    assert_starts_the_browser,
-    prepare_new_pc,
-    save,
-    show_desktop,
-    tutorial,
-)
+from tests.e2e.windows.test_kiosk import URL, prepare_new_pc, save, show_desktop, tutorial
 from tests.support.command import preflight
 from tests.support.folders import write_tree
 from tests.support.pages import ROOT
 from tests.support.windows.targets import write_project
+
+PAGE = ROOT / "docs/start/windows-kiosk.md"
+
+
+def apply(folder):
+    result = preflight(folder, "apply", "site.yml", "--output", "json")
+    events = [json.loads(line) for line in result.out.splitlines()]
+    assert result.code == 0, (result.err, [event for event in events if event.get("error")])
+    assert "hunter2" not in result.out
+    return [event["status"] for event in events if event["type"] == "task_finished"]
+
+
+def assert_starts_the_browser(machine, tmp_path):
+    log = tmp_path / "starts"
+    machine.install("browser", f'printf "%s\\n" "$1" "$2" >> "{log}"')
+    file = machine.path(r"C:\Program Files\Preflight Browser\browser.json")
+    settings = json.loads(file.read_bytes()) | {"browser": str(machine.bin / "browser")}
+    file.write_text(json.dumps(settings))
+    launcher = [machine.bin / "powershell.exe", "-File", file.with_suffix(".ps1")]
+    profile = machine.drive / "Users/operator/AppData/Local/Preflight Browser/browser/Default"
+    write_tree(profile, {"Cache/old-page": b"", "Cookies": b""})
+    subprocess.run(launcher, timeout=120, check=True, capture_output=True)
+    assert os.listdir(profile) == ["Cookies"]
+    assert log.read_text().splitlines() == ["--kiosk", URL]
+
 
 APPS = r"C:\Program Files\Preflight Apps"
 
@@ -106,3 +127,37 @@ def test_check_still_names_an_account_that_no_task_creates(server, tmp_path):
     setting = {"path": r"HKCU:\Software\Show", "user": "kisok", "values": {"A": 1}}
     write_project(tmp_path, server, {"user": {"name": "visitor"}}, {"registry": setting})
     assert "account kisok not found" in run(tmp_path, "check", "site.yml")
+
+
+@pytest.mark.parametrize(
+    ("user", "command_line", "message"),
+    [
+        ("", "", "kiosk is not signed in"),
+        (r"PC\anna", "msedge.exe --kiosk", "kiosk is not signed in"),
+        (r"PC\kiosk", "", "Edge does not run"),
+        (r"PC\kiosk", "msedge.exe --no-startup-window", "Edge does not run"),
+    ],
+)
+def test_tutorial_fails_without_its_kiosk(server, tmp_path, user, command_line, message):
+    show_desktop(server.machine, user, command_line)
+    write_project(tmp_path, server)
+    (checks,) = re.findall(r"\nhealth:[^`]*", PAGE.read_text())
+    playbook = "tasks: [{debug: {msg: hello}}]" + re.sub(r" +retries:.*\n", "", checks)
+    (tmp_path / "site.yml").write_text(playbook)
+    result = preflight(tmp_path, "apply", "site.yml")
+    assert (result.code, message in result.out) == (1, True), result.out
+
+
+def test_tutorials_account_signs_in_and_gets_the_browser(server, tmp_path):
+    """Three of its tasks make the kiosk. The next test applies all, which takes minutes."""
+    machine, playbook = server.machine, tutorial()
+    prepare_new_pc(machine)
+    write_project(tmp_path, server)
+    tasks = [
+        task for task in playbook["tasks"] if task["name"] in {"Account", "Browser", "Sign in"}
+    ]
+    save(tmp_path, {"vars": playbook["vars"], "tasks": tasks, "health": []})
+    apply(tmp_path)
+    assert machine["lsa"] == {"DefaultPassword": "hunter2"}
+    assert machine["accounts"]["kiosk"] in machine["tasks"][r"\Preflight|Browser"]
+    assert_starts_the_browser(machine, tmp_path)

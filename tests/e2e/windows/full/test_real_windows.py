@@ -1,26 +1,35 @@
 """The expensive tests of ``../test_real_windows.py``."""
 
 import getpass
+import io
 import json
 import re
+import socket
 from pathlib import Path
 
 import pytest
 import yaml
 
 from preflight.project.actions import find_action
-from tests.e2e.windows.test_real_windows import (
-    PLANNED_STEPS,
-    SIMULATED_STEPS,
-    WINE_STEPS,
-    results_in,
-)
+from tests.e2e.windows.test_real_windows import PLANNED_STEPS, SIMULATED_STEPS, WINE_STEPS
+from tests.real_windows import __main__ as script
 from tests.real_windows import app_cycle, restart, steps
 from tests.real_windows.report import run_steps
-from tests.real_windows.trial import ADMINISTRATOR, HERE, StepFailed, Trial
+from tests.real_windows.trial import ADMINISTRATOR, HERE, CannotRun, StepFailed, Trial
 from tests.support.windows.trials import PASSWORD, PlanningTrial, simulated_trial
 from tests.support.wine import ROOT, TIMEOUT_S, windows_path, wine_prefix
 from tests.support.wine import wine as wine
+
+COMPUTER = socket.gethostname()
+
+
+def results_in(logs):
+    """Return the report's outcome for each step."""
+    lines = re.findall(
+        r"(?m)^(ok|FAILED|NOT RUN) +([a-z ]+[a-z])", (logs / "report.txt").read_text()
+    )
+    return {name.replace(" ", "_"): outcome for outcome, name in lines}
+
 
 # Wine has no WinRM server and one account, so "shop" is the local machine, and becomes itself.
 IN_WINE = """
@@ -137,3 +146,100 @@ def test_new_path_in_wine(tmp_path):
         step = steps.next_task_sees_the_new_path.__name__
         result = wine.python("-c", IN_WINE, getpass.getuser(), step)
     assert result.returncode == 0, result.stdout + result.stderr
+
+
+@pytest.mark.parametrize(
+    ("is_administrator", "argv", "typed", "starts"),
+    [
+        (True, [], None, False),
+        (True, [], "", False),
+        (True, [], "yes\n", False),
+        (True, ["--confirm", ""], None, False),
+        (True, ["--confirm", f"not-{COMPUTER}"], None, False),
+        (False, ["--confirm", COMPUTER], None, False),
+        (True, ["--confirm", COMPUTER.upper()], None, True),
+        (True, [], f"{COMPUTER}\n", True),
+    ],
+    ids=["pipe", "eof", "yes", "empty", "other-pc", "not-elevated", "flag", "typed"],
+)
+def test_starts_only_with_the_name_of_the_pc(
+    monkeypatch, capsys, is_administrator, argv, typed, starts
+):
+    stdin, started = io.StringIO(f"{COMPUTER}\n" if typed is None else typed), []
+    stdin.isatty = lambda: typed is not None
+    monkeypatch.setattr("sys.stdin", stdin)
+    monkeypatch.setattr(script, "is_windows_administrator", lambda: is_administrator)
+    monkeypatch.setattr(script, "run_trial", lambda logs, *_, **__: started.append(logs) or 0)
+    assert script.main(argv) == (0 if starts else 3)
+    assert bool(started) == starts
+    assert "signs in by itself" in capsys.readouterr().out
+
+
+def replace_programs(monkeypatch, error):
+    """Run no program, fail the kiosk's apply with ``error``, and return the names of the logs."""
+    names = []
+
+    def run(trial, name, _command, _env):
+        names.append(name)
+        trial.large_mb = 0
+        if name == "kiosk":
+            raise error(f"refused {trial.passwords['windows-login']}")
+        return f"output of {name}"
+
+    monkeypatch.setattr(Trial, "run", run)
+    monkeypatch.setattr("tests.real_windows.desktop.Desktop.exists", lambda _: False)
+    monkeypatch.delenv("RUNNER_ENVIRONMENT", raising=False)
+    return names
+
+
+@pytest.mark.parametrize("error", [StepFailed, ValueError])
+def test_report_has_every_step_after_a_failure_and_no_password(monkeypatch, tmp_path, error):
+    names = replace_programs(monkeypatch, error)
+    assert script.run_trial(tmp_path, steps.STEPS) == 1
+    report, results = (tmp_path / "report.txt").read_text(), results_in(tmp_path)
+    assert set(results) == {step.__name__ for step in SIMULATED_STEPS + WINE_STEPS + PLANNED_STEPS}
+    assert results["apply_kiosk"] == "FAILED"
+    assert {results[step.__name__] for step in PLANNED_STEPS} == {"NOT RUN"}
+    assert "output of describe-defender" in report
+    assert "Aa1-" not in report
+    assert "restart" not in names
+
+
+def test_what_a_hosted_runner_cannot_do_neither_passes_nor_fails(monkeypatch, tmp_path):
+    names = replace_programs(monkeypatch, CannotRun)
+    monkeypatch.setenv("RUNNER_ENVIRONMENT", "github-hosted")
+    assert script.run_trial(tmp_path, [steps.apply_kiosk], restart=True) == 0
+    report = (tmp_path / "report.txt").read_text()
+    assert "NOT RUN  restart with reboot module\n         A hosted runner cannot restart" in report
+    assert report.endswith("Finished: 2 steps passed, 0 failed, 8 did not run.\n")
+    assert "restart" not in names
+
+
+def test_interrupt_disables_the_administrator_and_does_not_restart(monkeypatch, tmp_path):
+    names = replace_programs(monkeypatch, KeyboardInterrupt)
+    with pytest.raises(KeyboardInterrupt):
+        script.run_trial(tmp_path, steps.STEPS, restart=True)
+    assert names[-2:] == ["disable-administrator", "list-detections"]
+    assert "restart" not in names
+
+
+def test_failed_restart_leaves_no_startup_task_and_no_administrator(monkeypatch, tmp_path):
+    names = replace_programs(monkeypatch, StepFailed)
+    assert script.run_trial(tmp_path, [], restart=True) == 1
+    assert names[:4] == [
+        "add-startup-task",
+        "restart",
+        "remove-startup-task",
+        "disable-administrator",
+    ]
+    assert results_in(tmp_path)["capture_screen"] == "NOT RUN"
+
+
+def test_one_report_spans_the_restart(monkeypatch, tmp_path):
+    names = replace_programs(monkeypatch, StepFailed)
+    run_steps(Trial(tmp_path / "project", tmp_path), [steps.apply_kiosk])
+    monkeypatch.setattr(steps, "STEPS_AFTER_RESTART", [restart.capture_screen])
+    assert script.main(["--resume", str(tmp_path)]) == 1
+    report = (tmp_path / "report.txt").read_text()
+    assert report.endswith("Finished: 3 steps passed, 1 failed, 0 did not run.\n")
+    assert names == ["kiosk", "screenshot", "disable-administrator", "list-detections"]

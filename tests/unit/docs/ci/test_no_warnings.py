@@ -9,11 +9,9 @@ from preflight.engine.preparation import try_prepare
 from preflight.engine.validation import all_warnings
 from preflight.project.playbook.raw import split_names
 from preflight.request import Request
-from tests.support.command import preflight
-from tests.support.example import ROOT, copy_example
+from tests.support.example import copy_example
 from tests.support.pages import PAGES, blocks
 
-MUSEUM = [path.name for path in sorted((ROOT / "docs/example").glob("*.yml"))]
 OF_THE_READER = ("missing_source", "params_not_validated")  # who provides files and plugins
 PLAYBOOKS = [
     pytest.param(page, text, id=f"{page}-{number}")
@@ -31,12 +29,6 @@ def museum(tmp_path_factory):
     return folder
 
 
-def test_no_file_of_the_museum_gets_a_warning(museum):
-    preflight(museum, "plugin", "list")
-    outcome = preflight(museum, "validate", "--strict", *MUSEUM)
-    assert (outcome.code, outcome.err) == (0, "")
-
-
 def _own_project(folder, text):
     """Return a project with one machine, which is in every group that the playbook names."""
     targets = split_names(yaml.safe_load(text).get("targets"))
@@ -47,6 +39,7 @@ def _own_project(folder, text):
     return folder
 
 
+@pytest.mark.full_except("docs/start/ansible.md-5", "docs/reference/secrets.md-1")
 @pytest.mark.parametrize(("page", "text"), PLAYBOOKS)
 def test_playbook_gets_no_warning(museum, tmp_path, page, text):
     folder = museum if page.startswith("docs/guides/") else _own_project(tmp_path, text)

@@ -149,6 +149,22 @@ REFUSED = {
 }
 
 
+@pytest.mark.full_for(
+    "run_once",
+    "shared result",
+    "synchronize",
+    "prompt",
+    "dependency",
+    "handler",
+    "includes",
+    "included conditionally, and then always",
+    "variable",
+    "in a condition",
+    "in a loop",
+    "in a template",
+    "delegation",
+    "from a block",
+)
 @pytest.mark.parametrize("case", REFUSED)
 def test_refusal_has_its_file_and_line(project, case):
     files, expected = REFUSED[case]
@@ -254,30 +270,6 @@ def test_async_is_a_warning(project):
     result = project.validate()
     assert result.errors == ()
     assert [warning.line for warning in result.warnings] == [2]
-
-
-def test_sources_follow_ansible_cfg_but_never_cover_the_whole_project(project):
-    project.write(
-        dict.fromkeys(["hosts", "group_vars/all", "site/a.html", "notes.txt", "extra.yml"], "")
-        | {
-            "../shared/unused/a": "",
-            "../home/.ansible/collections/a": "",
-            "here/tasks/main.yml": "",
-        }
-        | {
-            "../shared/web/tasks/main.yml": ONCE,
-            "ansible.cfg": "[defaults]\nroles_path=.:../shared",
-        }
-        | {
-            "play.yml": "- {hosts: all, roles: [web, here], tasks: "
-            "[{copy: src=site, when: a}, {include_tasks: 'ex{{ a }}.yml'}]}"
-        }
-    )
-    assert project.errors()[0].startswith("../shared/web/tasks/main.yml:1: run_once")
-    assert project.sources() == {
-        *("../shared", "../home/.ansible/collections", "ansible.cfg", "hosts", "group_vars"),
-        *("play.yml", "here", "site", "extra.yml"),
-    }
 
 
 def test_broken_ansible_cfg_is_one_error(project):

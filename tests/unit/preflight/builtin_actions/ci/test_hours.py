@@ -25,13 +25,6 @@ DAYS = ["mon", "Tue", "wed", "thu", "fri", "sat", "sun"]
 WEEK_S = 7 * 86400
 
 
-def report(folder, periods, now):
-    (folder / "timetable").write_text("\n".join(timetable(periods)))
-    script = f"{ASK}moment={now.timestamp():.0f}; report 2>&1"
-    command = ["sh", "-c", script, SCRIPT, "nothing", "UTC"]
-    return subprocess.check_output(command, cwd=folder, input="", text=True)
-
-
 def period(rng):
     days = ",".join("-".join(rng.sample(DAYS, rng.randint(1, 2))) for _ in range(rng.randrange(3)))
     times = ["0:00", "02:30", f"{rng.randrange(24)}:{rng.randrange(60):02}", "18:00"]
@@ -45,6 +38,7 @@ def exception(rng, month):
     return rng.choice([f"{dates} {times}", f"{dates} closed", f"{rng.choice(DAYS)} closed"])
 
 
+@pytest.mark.full_except("24")
 @pytest.mark.parametrize("seed", range(30))
 def test_generated_week(tmp_path, seed):
     rng = random.Random(seed)
@@ -68,38 +62,3 @@ def test_generated_week(tmp_path, seed):
         text=True,
     )
     assert answers.split() == [str(hours.is_open(moment)) for moment in moments], hours
-
-
-@pytest.mark.parametrize(
-    ("day", "hour", "opening"),
-    [
-        (4, 12, "Tue 09:30"),
-        (5, 9, "Tue 09:30"),
-        (5, 12, ""),
-        (5, 18, "Fri 11:00"),
-        (10, 1, "Tue 09:30"),
-    ],
-)
-def test_warning_says_when_the_screen_comes_on(tmp_path, day, hour, opening):
-    now = datetime(2027, 1, day, hour, tzinfo=UTC)  # the 4th is a Monday
-    said = report(tmp_path, ["tue 09:30-18:00", "fri 11:00-12:00"], now)
-    if opening:
-        assert f"dark until {opening}," in said
-        assert f"{now:%F %H:%M} UTC" in said
-    else:
-        assert said == ""
-
-
-@pytest.mark.parametrize(
-    ("periods", "end"),
-    [
-        (["tue-sun 10:00-18:00", "2027-12-24 to 2027-12-26 closed"], "until Tue 10:00"),
-        (["10:00-18:00", "2027-12-24 14:00-15:00"], "until Fri 14:00"),
-        (["fri 10:00-18:00", "2027-12-24 to 2027-12-31 closed"], "until Fri 2028-01-07 10:00"),
-        (["fri 10:00-11:00"], "until Fri 2027-12-31 10:00"),
-        (["2029-03-01 09:00-10:00"], "until Thu 2029-03-01 09:00"),
-        (["2027-12-24 09:00-10:00"], "from now on"),
-    ],
-)
-def test_warning_follows_the_dates(tmp_path, periods, end):
-    assert f"dark {end}," in report(tmp_path, periods, datetime(2027, 12, 24, 12, tzinfo=UTC))

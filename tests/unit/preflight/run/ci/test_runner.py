@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import asyncio
 from pathlib import Path
-from typing import Any
 
 import msgspec
 import pytest
 
-from preflight.errors import TargetUnreachable
 from preflight.events import (
     CancelFinished,
     Counts,
@@ -22,10 +20,9 @@ from preflight.events import (
     TaskStarted,
 )
 from preflight.interfaces.module import ApplyResult, Args, TaskContext
-from preflight.interfaces.target import UNCONFIRMED, ExecResult, KillReport
+from preflight.interfaces.target import UNCONFIRMED, KillReport
 from preflight.project.playbook.model import Action, TaskSpec
-from preflight.run.runner import Runner, RunOptions
-from preflight.targets.local.target import LocalTarget
+from preflight.run.runner import RunOptions
 from preflight.templating.inputs import Inputs
 from tests.support.runner_harness import FakeModule, RunnerHarness, SlowTarget, run, task
 from tests.support.waiting import advance_clock, wait_forever, yield_to_loop
@@ -228,38 +225,6 @@ def test_unreachable_target_is_distinct_from_failed() -> None:
     assert "127.0.0.1:22" in event.reason
     (done,) = harness.recorder.of(RunFinished)
     assert (done.targets.unreachable, done.targets.failed, done.targets.ok) == (1, 0, 1)
-
-
-@pytest.mark.parametrize(
-    ("error", "code"), [(TargetUnreachable("the link was lost"), 1), (KeyError("a bug"), 70)]
-)
-def test_fact_failure_affects_only_its_target(
-    monkeypatch: pytest.MonkeyPatch, error: Exception, code: int
-) -> None:
-    harness = RunnerHarness([task("a")], targets=("one", "two"))
-    entry = harness.plans[0]
-    own: dict[str, str | dict[str, str]] = {"x": "own", "y": "own"}
-    harness.plans[0] = msgspec.structs.replace(entry, needs_facts=True, own_facts=own)
-    left: list[str] = []
-    run_script, leave = LocalTarget.exec, LocalTarget.__aexit__
-
-    async def failing(target: LocalTarget, script: str, **options: Any) -> ExecResult:
-        if script == "own":
-            raise error
-        return await run_script(target, script, **options)
-
-    async def record_exit(target: LocalTarget, *exc: Any) -> None:
-        left.append(target.name)
-        await leave(target, *exc)
-
-    monkeypatch.setattr(LocalTarget, "exec", failing)
-    monkeypatch.setattr(LocalTarget, "__aexit__", record_exit)
-    harness.runner = Runner(
-        harness.plans, harness.context, RunOptions(playbook="site", version="0")
-    )
-    assert run(harness) == code
-    assert sorted(left) == ["one", "two"]
-    assert harness.statuses("two") == {"a": "ok"}
 
 
 def test_fail_fast_reports_unstarted_targets() -> None:

@@ -74,16 +74,6 @@ def site(tmp_path, monkeypatch):
     return site
 
 
-async def test_a_target_goes_from_unchecked_to_pending_to_in_order(site):
-    assert await site.verdict() == ("unchecked", [], {})
-    site.playbook(NOTE, RELOAD, targets="here")
-    assert await site.verdict() == ("unchecked", [], {"unchecked": ["note"]})
-    await site.check()
-    assert await site.verdict() == ("pending", ["note", "reload"], {})
-    await site.apply()
-    assert await site.verdict() == IN_ORDER
-
-
 async def test_an_edit_voids_only_the_evidence_that_it_affects(site):
     site.playbook(NOTE, PAGE)
     await site.apply()
@@ -101,59 +91,11 @@ async def test_an_edit_voids_only_the_evidence_that_it_affects(site):
     assert await site.verdict() == IN_ORDER
 
 
-async def test_a_change_voids_what_was_found_with_other_variables(site):
-    await site.apply()
-    await site.apply(overrides=["text=b"])
-    assert await site.verdict() == ("unchecked", [], {"variables": ["note"]})
-
-
 async def test_a_task_that_another_overwrote_is_uncertain(site):
     site.other({"name": "Undo", "file": {"dest": "note", "content": "other"}})
     await site.apply()
     await site.apply("other.yml")
     assert await site.verdict() == ("unchecked", [], {"overwritten": ["note"]})
-
-
-@pytest.mark.full_except(
-    later={"file": {"dest": "copy/sub/conf", "content": "b"}},
-    options={"delete": True, "exclude": ["*.own"]},
-)
-@pytest.mark.full_except(later={"file_line": {"path": "copy/sub/conf", "line": "b"}}, options={})
-@pytest.mark.full_except(
-    later={"file": {"dest": "copy/sub/conf", "ensure": "absent"}},
-    options={"delete": True, "exclude": ["*.own"]},
-)
-@pytest.mark.full_except(undoes=False, options={"delete": True, "exclude": ["*.own"]})
-@pytest.mark.parametrize("options", [{}, {"delete": True, "exclude": ["*.own"]}])
-@pytest.mark.parametrize(
-    ("later", "undoes"),
-    [
-        ({"file_line": {"path": "copy/sub/conf", "line": "b"}}, True),
-        ({"file": {"dest": "copy/sub/conf", "content": "b"}}, True),
-        ({"file": {"dest": "copy/sub/conf", "ensure": "absent"}}, True),
-        ({"directory": {"path": "copy/sub", "ensure": "absent"}}, True),
-        ({"file": {"dest": "copy/sub/conf.own", "content": "b"}}, False),
-    ],
-)
-async def test_a_sync_is_overwritten_with_one_of_its_own_files(site, options, later, undoes):
-    site.write("source/sub/conf", "a\n")
-    tasks = [{"name": "Copy", "sync": {"src": "source", "dest": "copy", **options}}, later]
-    site.playbook(*json.loads(json.dumps(tasks).replace('"copy', f'"{site.folder}/copy')))
-    await site.apply()
-    overwritten = ("unchecked", [], {"overwritten": ["copy"]})
-    assert await site.verdict() == (overwritten if undoes else IN_ORDER)
-    await site.check()
-    if "content" in later.get("file", {}):  # the sync leaves that file to the later task
-        assert await site.verdict() == IN_ORDER
-    else:
-        assert (await site.verdict())[1] == ["copy"]
-
-
-async def test_a_killed_apply_voids_the_evidence_before_it(site):
-    await site.apply()
-    await site.apply()
-    site.kill_before("task_started")
-    assert await site.verdict() == ("failed", [], {"died": ["note"]})
 
 
 async def test_in_order_says_that_a_later_check_never_started_on_the_target(site):
@@ -166,13 +108,6 @@ async def test_in_order_says_that_a_later_check_never_started_on_the_target(site
     assert "before a run that stopped short of it" in reason_for(await site.status(), 0)
     await site.check()
     assert reason_for(await site.status(), 0) == ""
-
-
-async def test_a_killed_check_voids_nothing(site):
-    await site.apply()
-    await site.check()
-    site.kill_before("task_started")
-    assert await site.verdict() == IN_ORDER
 
 
 async def test_a_change_that_never_reported_stays_pending(site):
@@ -205,22 +140,6 @@ async def test_a_run_that_is_still_going_has_not_died(site, monkeypatch):
     for module in ("assessment", "targets"):
         monkeypatch.setattr(f"preflight.status.{module}.is_listening", lambda _: True)
     assert await site.verdict() == ("running", ["note"], {"running": ["note"]})
-
-
-async def test_a_command_without_a_guard_is_pending_only_until_it_has_run(site):
-    always = {"name": "Always", "register": "said", **sh("test ! -e broken")}
-    reader = {"name": "Read", "file": {"dest": "said", "content": "{{ said.stdout }}"}}
-    site.playbook(always, RELOAD | {"on_change": ["Always"]}, reader)
-    await site.check()
-    assert (await site.verdict())[:2] == ("pending", ["always", "reload"])
-    for run in (site.apply, site.check, site.check):
-        await run()
-        assert await site.verdict() == IN_ORDER
-    site.write("broken", "")
-    await site.apply()
-    assert (await site.verdict())[0] == "failed"
-    await site.check()
-    assert (await site.verdict())[:2] == ("pending", ["always", "reload"])
 
 
 async def test_a_command_that_a_reading_guards_is_pending_again_when_needed(site):
@@ -272,40 +191,9 @@ async def test_the_machines_that_wait_behind_a_halt_are_pending(site, monkeypatc
     assert reason_for(await site.status("second"), 0) == "waits for its wave of site.yml"
 
 
-async def test_a_builtin_action_is_one_change_that_one_apply_settles(site, monkeypatch):
-    look = {"register": "seen", "read_only": True, **sh("true")}
-    steps = [look, FINE | {"when": "seen.rc == 0"}, NOTE | {"register": "note"}]
-    steps += [PAGE | {"when": "note.changed"}]
-    site.write("actions/ours/action.yml", json.dumps({"name": "ours", "tasks": steps}))
-    monkeypatch.setattr("preflight.status.assessment.BUILTIN_PREFIX", "ours")  # real ones need root
-    monkeypatch.setattr("preflight.status.state_diff.BUILTIN_PREFIX", "ours")  # real ones need root
-    site.playbook({"name": "Kiosk", "uses": "ours"})
-    await site.check()
-    assert reason_for(await site.status(), 0) == "1 change: Kiosk"
-    await site.apply()
-    assert await site.verdict() == IN_ORDER
-    site.other({"file": {"dest": "unrelated", "content": "x"}})
-    await site.apply("other.yml")
-    assert await site.verdict() == IN_ORDER
-
-
 async def test_an_unnamed_app_goes_by_the_name_of_the_app(site):
     site.playbook({"uses": "preflight/linux-app", "with": {"name": "quiz"}}, targets="here")
     assert [each.action for each in (await site.status()).uncertainties] == ["linux-app quiz"]
-
-
-async def test_checks_do_not_push_out_the_last_apply(site, monkeypatch):
-    monkeypatch.setattr("preflight.history.target_history._MAX_RESULTS", 2)
-    for run in (site.apply, site.check, site.check, site.check):
-        await run(settings={"keep_runs": 1})
-    assert [run.started.mode for run in list_runs(site.folder)] == ["check", "apply"]
-    assert [result.mode for result in (await site.status()).history.results] == ["check", "apply"]
-
-
-async def test_a_handler_that_was_left_out_is_pending(site):
-    site.playbook(NOTE, RELOAD | {"tags": ["late"]})
-    await site.apply(skip_tags=["late"])
-    assert await site.verdict() == ("pending", ["reload"], {})
 
 
 async def test_a_task_that_used_the_result_of_a_change_needs_a_check(site):
@@ -319,22 +207,6 @@ async def test_a_task_that_used_an_outdated_reading_needs_a_check(site):
     site.playbook(stat, PAGE | {"when": "seen.exists"}, NOTE)
     await site.apply()
     assert await site.verdict() == ("unchecked", [], {"unverified": ["page"]})
-
-
-async def test_a_failure_is_named_and_outlasts_other_playbooks(site):
-    look = {"name": "Look", "read_only": True}
-    site.playbook(look | sh("echo no desktop is installed >&2; exit 1"))
-    site.other(FINE)
-    await site.apply()
-    await site.apply("other.yml")
-    assert await site.verdict() == ("failed", [], {"failed": ["look"]})
-    reason = reason_for(await site.status(), 0)
-    assert reason.startswith('no desktop is installed (sh ended with exit code 1), in "Look"')
-    assert "no desktop is installed" in reason
-    site.other({"name": "Newer", **sh("false")})
-    await site.apply("other.yml")
-    reason = reason_for(await site.status(), 0, limit=1)
-    assert reason.startswith('sh ended with exit code 1, in "Newer" (other.yml, just now); 2 more')
 
 
 @pytest.mark.parametrize(
@@ -377,14 +249,6 @@ async def test_a_broken_playbook_concerns_those_it_names_or_ran_on(site):
     assert await site.verdict("there") == ("unknown", [], {"invalid": []})
 
 
-@pytest.mark.parametrize("tasks", [[NOTE | {"file": PAGE["file"]}], [NOTE, PAGE]])
-async def test_a_renamed_playbook_is_known_by_its_keys_or_by_a_task(site, tasks):
-    await site.apply()
-    (site.folder / "site.yml").unlink()
-    site.other(*tasks, vars={"text": "a"})
-    assert [*(await site.status()).assessment.playbooks] == ["other.yml"]
-
-
 async def test_an_import_counts_once_and_not_alone(site):
     site.playbook(NOTE, targets="here")
     site.other(**{"import": ["site.yml"]})
@@ -392,38 +256,6 @@ async def test_an_import_counts_once_and_not_alone(site):
     assert [*(await site.status()).assessment.playbooks] == ["other.yml"]
     await site.check()
     assert await site.verdict() == ("pending", ["note"], {})
-
-
-@pytest.mark.parametrize(
-    ("targets", "is_meant"), [([], True), (["hall"], True), (["shop"], False), (["old"], False)]
-)
-async def test_a_new_machine_needs_what_its_groups_got(site, targets, is_meant):
-    def inventory(**groups):
-        hosts = [{"name": n, "transport": "local", "groups": g} for n, g in groups.items()]
-        config = {"inventory": {"groups": {"hall": {}, "shop": {}}, "hosts": hosts}}
-        site.write("preflight.yml", json.dumps(config))
-
-    inventory(old=["hall", "shop"])
-    site.other(FINE)
-    await site.apply(targets=targets)
-    inventory(old=["hall", "shop"], new=["hall"])
-    assert (await site.status("new")).assessment.playbooks == {}
-    await site.apply("other.yml", targets=["new"])
-    unchecked = ("unchecked", [], {"unchecked": ["note"]})
-    assert await site.verdict("new") == (unchecked if is_meant else IN_ORDER)
-
-
-async def test_another_address_inherits_no_contact_result_or_health(site):
-    site.playbook(NOTE, health=[FINE])
-    await site.apply()
-    site.edit("preflight.yml", '"local"', '"local", "address": "127.0.0.1"')
-    status = await site.status()
-    assert (status.contact, status.last_result, status.verdict) == (None, None, "unknown")
-    await site.check()
-    status = await site.status()
-    assert (status.contact, status.last_result.mode, status.verdict) == ("up", "check", "unknown")
-    await site.apply()
-    assert await site.verdict() == IN_ORDER
 
 
 async def test_healthy_does_not_cover_a_check_that_never_ran(site):
@@ -435,54 +267,10 @@ async def test_healthy_does_not_cover_a_check_that_never_ran(site):
     assert "a new health check has not run yet: New" in reason_for(await site.status(), 0)
 
 
-@pytest.mark.parametrize("had_verdict", [False, True])
-async def test_a_kill_before_the_verdict_leaves_health_unknown(site, had_verdict):
-    site.playbook(NOTE, health=[FINE])
-    if had_verdict:
-        await site.apply()
-        site.write("note", "drift")
-    await site.apply()
-    site.kill_before("health_checked")
-    assert await site.verdict() == ("unknown", [], {})
-
-
-async def test_a_cured_target_is_not_failed_by_its_unhealthy_run(site):
-    health = [{"register": "up", "stat": {"path": "up"}}, {"assert": {"that": "up.exists"}}]
-    site.playbook({"name": "Always", **sh("true")}, health=health)
-    await site.apply()
-    assert (await site.verdict())[0] == "unhealthy"
-    site.playbook(NOTE, health=health)
-    site.write("up", "")
-    await site.check(health="only")
-    assert (await site.verdict())[0] == "unchecked"
-
-
-async def test_a_task_may_use_a_reading_that_only_unrelated_tasks_follow(site):
-    site.write("flag", "")
-    stat = {"name": "Look", "register": "seen", "stat": {"path": "flag"}}
-    site.playbook(stat, PAGE | {"when": "seen.exists"}, NOTE)
-    await site.apply()
-    assert await site.verdict() == IN_ORDER
-
-
 async def test_a_task_does_not_outdate_the_reading_that_guards_it(site):
     stat = {"register": "seen", "stat": {"path": "note"}}
     site.playbook(stat, NOTE | {"when": "not seen.exists"})
     await site.apply()
-    assert await site.verdict() == IN_ORDER
-
-
-async def test_a_command_may_have_read_anything_that_changed_later(site):
-    look = {"name": "Look", "register": "seen", "read_only": True, **sh("true")}
-    site.playbook(look, PAGE | {"when": "seen.rc != 0"}, NOTE)
-    await site.apply()
-    reason = reason_for(await site.status(), 0)
-    assert (
-        reason == "the task 'Page' needs a check: "
-        "it uses the result of 'Look', and Note has changed the machine since"
-    )
-    assert await site.verdict() == ("unchecked", [], {"unverified": ["page"]})
-    await site.check()
     assert await site.verdict() == IN_ORDER
 
 
@@ -504,28 +292,10 @@ async def test_the_same_value_or_a_disabled_task_is_not_overwritten(site, when, 
     assert await site.verdict() == IN_ORDER
 
 
-async def test_line_edits_go_together_only_within_one_run(site):
-    def line(text):
-        return {"name": text, "file_line": {"path": "conf", "line": text}}
-
-    site.playbook(line("a"), line("b"))
-    site.other(line("c"))
-    await site.apply()
-    assert await site.verdict() == IN_ORDER
-    await site.apply("other.yml")
-    assert await site.verdict() == ("unchecked", [], {"overwritten": ["a", "b"]})
-
-
 async def test_a_handler_whose_condition_is_false_is_not_pending(site):
     site.playbook(NOTE, RELOAD | {"when": "vars.text == 'b'"})
     await site.check()
     assert await site.verdict() == ("pending", ["note"], {})
-
-
-async def test_a_handler_that_failed_is_pending_and_named(site):
-    site.playbook(NOTE, RELOAD | sh("false"))
-    await site.apply()
-    assert await site.verdict() == ("failed", ["reload"], {"failed": ["reload"]})
 
 
 async def test_a_real_failure_is_not_hidden_by_an_ignored_one(site):
@@ -549,33 +319,10 @@ async def test_a_pending_task_has_its_rendered_name_and_the_run_that_found_it(si
     assert (task.name, task.run_id) == ("Note a", list_runs(site.folder)[0].run_id)
 
 
-@pytest.mark.parametrize(
-    ("event", "expected"),
-    [("unfinished", ("failed", ["note"], {})), ("unreachable", ("pending", ["note"], {}))],
-)
-async def test_a_check_that_did_not_get_to_a_pending_task_adds_no_doubt(site, event, expected):
-    await site.check()
-    await site.check()
-    site.kill_before("task_started")
-    if event == "unreachable":
-        missed = TargetFinished(target="here", status="unreachable", counts=Counts())
-        site.rewrite_record(lambda text: text + encode(missed).decode())
-    assert await site.verdict() == expected
-
-
 async def test_a_killed_check_is_named_for_the_tasks_that_it_never_examined(site):
     await site.check()
     site.kill_before("task_started")
     assert await site.verdict() == ("failed", [], {"died": ["note"]})
-
-
-async def test_a_reading_that_was_left_out_or_disabled_outdates_nothing(site):
-    stat = {"name": "Look", "register": "seen", "stat": {"path": "note"}}
-    site.playbook(stat | {"when": "false"}, PAGE | {"when": "seen is defined"}, NOTE)
-    await site.apply()
-    assert await site.verdict() == IN_ORDER
-    site.playbook(stat | {"stat": {"path": "page"}}, NOTE)
-    assert await site.verdict() == ("unchecked", [], {"edited": ["look"]})
 
 
 async def test_a_due_handler_that_was_found_disabled_is_not_pending(site):
@@ -583,15 +330,6 @@ async def test_a_due_handler_that_was_found_disabled_is_not_pending(site):
     site.playbook(NOTE, reload)
     await site.check()
     assert await site.verdict() == ("pending", ["note"], {})
-
-
-async def test_a_task_that_two_playbooks_share_is_uncertain_once(site):
-    site.playbook(NOTE, targets="here")
-    site.other(targets="here", **{"import": ["site.yml"]})
-    await site.check()
-    await site.check("other.yml")
-    site.edit("site.yml", '"dest": "note"', '"dest": "other"')
-    assert [[*each.tasks] for each in (await site.status()).uncertainties] == [["note"]]
 
 
 async def test_only_a_run_that_never_started_on_the_target_has_left_it_out(site):
@@ -603,70 +341,9 @@ async def test_only_a_run_that_never_started_on_the_target_has_left_it_out(site)
     assert assessment.playbooks["site.yml"]
 
 
-async def test_a_later_write_adds_no_doubt_to_a_task_that_is_pending_anyway(site):
-    site.other({"name": "Undo", "file": {"dest": "note", "content": "other"}})
-    await site.check()
-    await site.apply("other.yml")
-    assert await site.verdict() == ("pending", ["note"], {})
-
-
 async def test_each_ignored_failure_is_quoted(site):
     site.playbook(*({"ignore_errors": True, "assert": {"that": f"1 == {n}"}} for n in (2, 3)))
     await site.apply()
     first, second = (await site.status()).assessment.ignored
     assert "1 == 2" in first.detail
     assert "1 == 3" in second.detail
-
-
-RUNS = {"name": "Runs", **sh("test -e {{ vars.flag }}")}
-IMPORTS = {"import": ["other.yml"]}
-
-
-@pytest.mark.parametrize(
-    ("first", "second"), [("other.yml", "site.yml"), ("site.yml", "other.yml")]
-)
-async def test_latest_verdict_on_the_same_checks_counts(site, first, second):
-    site.other(health=[RUNS], vars={"flag": "up"})
-    site.playbook(NOTE, **IMPORTS)
-    await site.apply(first)
-    assert (await site.status()).verdict == "unhealthy"
-    site.write("up", "")
-    await site.apply(second)
-    assert (await site.status()).verdict == "healthy"
-    (site.folder / "up").unlink()
-    await site.apply(first)
-    assert (await site.status()).verdict == "unhealthy"
-
-
-async def test_repaired_verdict_does_not_return_with_another_failure(site):
-    site.other(health=[RUNS], vars={"flag": "up"})
-    site.playbook(NOTE, health=[{"name": "Own", **sh("test ! -e broken")}], **IMPORTS)
-    await site.apply("other.yml")
-    for name in ("up", "broken"):
-        site.write(name, "")
-        await site.apply()
-    assert [health.playbook for health in (await site.status()).verdicts] == ["site.yml"]
-
-
-@pytest.mark.parametrize("cause", ["variable", "namesake", "tags", "removed", "imported later"])
-async def test_unhealthy_stays_if_its_check_did_not_run_again(site, cause):
-    site.other(health=[FINE, RUNS | {"tags": ["slow"]}], vars={"flag": "up"})
-    await site.apply("other.yml")
-    own = {"health": [FINE, FINE | {"name": "Runs"}]}
-    if cause == "variable":
-        site.write(
-            "site.yml", json.dumps({"tasks": [NOTE], "vars": {"flag": ".", "text": "a"}, **IMPORTS})
-        )
-    elif cause == "namesake":
-        site.playbook(NOTE, **own)
-    elif cause == "imported later":
-        site.playbook(NOTE, health=[FINE])
-    else:
-        site.playbook(NOTE, **IMPORTS)
-    if cause == "removed":
-        site.other(health=[FINE])
-    await site.apply(skip_tags=["slow"] if cause == "tags" else [])
-    if cause == "imported later":
-        site.playbook(NOTE, **IMPORTS)
-    status = await site.status()
-    assert (status.verdict, status.health.playbook) == ("unhealthy", "other.yml")

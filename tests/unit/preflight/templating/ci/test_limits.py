@@ -5,7 +5,7 @@ import tracemalloc
 import pytest
 
 from preflight.errors import PreflightError
-from preflight.templating.template import Scope, render, render_text
+from preflight.templating.template import Scope, render_text
 
 NESTED: object = list(range(20_000))
 for _ in range(100):
@@ -64,11 +64,6 @@ def test_expensive_template_is_refused(template):
         assert tracemalloc.get_traced_memory()[1] < 160 * 2**20
     finally:
         tracemalloc.stop()
-
-
-def test_large_values_within_the_limits_work():
-    assert render("{{ (big ~ big) | upper | replace(' ', '') | length }}", SCOPE) == 2_000_002
-    assert render_text("{% for _ in range(99) %}{{ big | d | length }}{% endfor %}", SCOPE)
 
 
 def test_blocks_collect_text_as_in_jinja():

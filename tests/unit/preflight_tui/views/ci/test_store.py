@@ -87,6 +87,7 @@ def render_all(store: Store) -> list[str]:
     return [*map(text_of, lines), *exit_summary(store, "somewhere", "7f3a")]
 
 
+@pytest.mark.full_except("hostile", "wire", "lost")
 @pytest.mark.parametrize("name", sorted(SCENES))
 def test_truncated_scene_renders(name: str) -> None:
     lines = SCENES[name]().lines
@@ -95,12 +96,6 @@ def test_truncated_scene_renders(name: str) -> None:
     for end in range(0, len(lines) + 1, step):
         store.feed_all(lines[max(0, end - step) : end])
         render_all(store)
-
-
-@pytest.mark.parametrize("name", sorted(SCENES))
-def test_no_text_contains_a_control_character(name: str) -> None:
-    for text in render_all(store_from(SCENES[name]().lines)):
-        assert text.isprintable(), repr(text)
 
 
 @pytest.mark.parametrize("name", sorted(SCENES))

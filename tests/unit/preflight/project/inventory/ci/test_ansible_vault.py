@@ -48,37 +48,6 @@ def render(ready, text):
     return Renderer(Scope(vars=in_worker, env={"PW": "new"})).value(text)
 
 
-@pytest.mark.parametrize("place", [HOST, DEFAULTS, VARS])
-def test_one_warning_whose_advice_is_safe_for_ansible(site, place):
-    (warning,) = all_warnings(site({place: PASSWORD}, reads=READS))
-    assert (warning.name, warning.line) == ("ansible_vault", 1)
-    assert warning.file.endswith(place)
-    assert "secret:NAME in a file that Ansible does not read" in warning.message
-    assert ("move it to defaults/" in warning.message) == (place == VARS)
-
-
-@pytest.mark.parametrize(
-    ("files", "variables"),
-    [
-        ({HOST: PASSWORD}, f"password: '{SECRET}'"),
-        ({DEFAULTS: PASSWORD}, f"password: '{SECRET}'"),
-        ({HOST: PASSWORD, OURS: f"password: '{SECRET}'"}, ""),
-        ({HOST: f"ansible_{PASSWORD}", OURS: "ansible_password: ''"}, f"password: '{SECRET}'"),
-        (
-            {
-                HOST: PASSWORD,
-                "preflight.yml": "inventory: {hosts: [{name: pi, transport: local}], vars_dir: .}",
-            },
-            f"password: '{SECRET}'",
-        ),
-    ],
-)
-def test_no_warning_once_it_is_overridden(site, files, variables):
-    ready = site(files, variables, reads="{{ password }}")
-    assert [*all_errors(ready), *all_warnings(ready)] == []
-    assert render(ready, "{{ password }}") == "new"
-
-
 def test_warning_stays_while_one_target_lacks_the_value(site):
     hosts = "pi ansible_host=127.0.0.1\nother ansible_host=127.0.0.1 ansible_port=2\n"
     files = {"hosts": hosts, "group_vars/all.yml": PASSWORD, OURS: f"password: '{SECRET}'"}
@@ -177,17 +146,3 @@ def test_warning_about_an_encrypted_file_says_how_to_end_it(site):
     assert site({"preflight.yml": CONFIG + setting}).project.warning_levels == {
         "ansible_vault": "ignore"
     }
-
-
-@pytest.mark.parametrize(
-    ("variables", "reads", "is_reported"),
-    [
-        ("", "plain text", False),
-        ("port: 1", "{{ port }}", False),
-        ("web: {port: 1}", "{{ web.port }}", True),  # the file may add keys to a map
-        ("port: '{{ other | default(1) }}'", "{{ port }}", True),
-    ],
-)
-def test_an_encrypted_file_counts_only_if_a_task_could_read_it(site, variables, reads, is_reported):
-    warnings = all_warnings(site({HOST: WHOLE_FILE}, variables, reads))
-    assert [warning.name for warning in warnings] == ["ansible_vault"] * is_reported

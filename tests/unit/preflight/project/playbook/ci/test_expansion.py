@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
-import json
 from functools import partial
 from pathlib import Path
 from textwrap import dedent
 
 import pytest
-from hypothesis import given, settings
 
 from preflight.errors import ConfigError, PreflightError
 from preflight.modules import BUILTINS
@@ -18,7 +15,6 @@ from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.templating.scope import Scope
 from preflight.templating.template import render
-from tests.support.nested import nested
 from tests.support.playbooks import load_playbook
 
 SHOW = """\
@@ -296,23 +292,6 @@ def test_too_long_a_list_is_refused_before_its_tasks_are_read(tmp_path, monkeypa
     monkeypatch.setattr("preflight.project.playbook.loader.MAX_TASKS", 2)
     (message,) = load_errors(tmp_path, "tasks: [1, 2, 3]")
     assert "has more than 2 tasks" in message
-
-
-_KEYS = ["tasks", "name", "inputs", "a", "type", "default", "uses", "with", "shell", "cmd", "when"]
-_VALUES = [None, True, 5, "x", "int", "inner", "{{ a }}", "{{", "secret:x", "a/../b", "x@y"]
-_DOCUMENTS = nested(_VALUES, _KEYS, most=4)
-
-
-@settings(max_examples=60)
-@given(_DOCUMENTS, _DOCUMENTS)
-def test_arbitrary_action_loads_or_raises_config_error(
-    tmp_path_factory: pytest.TempPathFactory, action: object, argument: object
-) -> None:
-    folder = tmp_path_factory.mktemp("any")
-    playbook = json.dumps({"tasks": [{"uses": "inner", "with": {"a": argument}}]})
-    with contextlib.suppress(ConfigError):
-        playbook = load(folder, playbook, inner=json.dumps(action))
-        assert all(task.key.startswith("inner/") for task in playbook.tasks)
 
 
 def test_handler_of_an_empty_action_is_skipped(tmp_path):

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import gc
 import os
-import socket
 import stat
 import threading
 from collections.abc import AsyncGenerator
@@ -94,21 +92,6 @@ async def test_client_receives_past_and_then_live_events(tmp_path: Path) -> None
         assert b'"summary":"c"' in line
         assert line == run.history.path.read_bytes().splitlines()[2]
         await client.close()
-
-
-@pytest.mark.usefixtures("socket_kind")
-async def test_last_events_reach_the_client_when_the_engine_exits(
-    tmp_path: Path, monkeypatch
-) -> None:
-    monkeypatch.setattr("preflight.run.link.server._DRAIN_TIMEOUT_S", TIMEOUT_S)
-    async with listening(tmp_path) as run:
-        client = await LinkClient.connect(tmp_path)
-        run.emit("first")
-        await read(client, 1)
-        run.emit(*(str(n) for n in range(5000)))
-        reading = asyncio.ensure_future(read(client, 10_000))
-    assert len(await reading) == 5000
-    await client.close()
 
 
 @pytest.mark.usefixtures("socket_kind")
@@ -218,18 +201,6 @@ async def test_malformed_request_does_not_stop_the_run(tmp_path: Path) -> None:
         client = await LinkClient.connect(tmp_path)
         assert len(await read(client, 1)) >= 1
         await client.close()
-
-
-@pytest.mark.parametrize("turns", range(5))
-async def test_a_connection_just_before_the_end_is_closed(tmp_path: Path, turns: int) -> None:
-    with socket.socket(socket.AF_UNIX) as probe:
-        async with listening(tmp_path):
-            probe.connect(str(tmp_path / SOCKET_NAME))
-            probe.shutdown(socket.SHUT_WR)
-            for _ in range(turns):
-                await asyncio.sleep(0)
-        assert probe.recv(1, socket.MSG_DONTWAIT) == b""
-    gc.collect()  # reports a leaked socket
 
 
 async def test_socket_is_private_and_removed_afterwards(tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ from preflight.errors import ConfigError
 from preflight.events import Diagnostic
 from preflight.request import Request
 from preflight.run.state.files import StatePaths
-from preflight.status.state_diff import diff_states, load_states
+from preflight.status.state_diff import diff_states
 
 PLAYBOOK = """
 vars: {{word: {word}}}
@@ -52,29 +52,6 @@ async def verdicts(path, **options):
     }
 
 
-async def test_changed_variable_is_detected_without_storing_values(project):
-    site = playbook(project)
-    assert await verdicts(site) == {"one": ("new", []), "two": ("new", [])}
-    await apply(site)
-    assert await verdicts(site) == {"one": ("same", []), "two": ("same", [])}
-    playbook(project, word="other")
-    assert await verdicts(site) == {
-        "one": ("changed", ["content"]),
-        "two": ("changed", ["content"]),
-    }
-    stored = b"".join(path.read_bytes() for path in project.rglob("state/**/*") if path.is_file())
-    assert b"s3cret" not in stored
-
-
-async def test_skipped_task_keeps_its_entry(project):
-    site = playbook(project)
-    await apply(site)
-    playbook(project, word="other")
-    await apply(site, tags=["a"])
-    assert await verdicts(site) == {"one": ("same", []), "two": ("changed", ["content"])}
-    assert await verdicts(site, tags=["a"]) == {"one": ("same", [])}
-
-
 async def test_results_are_saved_while_the_target_is_running(project):
     """The second task waits until the first one's result is on disk."""
     wait_for_state = f"until grep -rq one {project}/.preflight/state; do sleep 0.01; done"
@@ -88,29 +65,10 @@ tasks:
     assert await verdicts(project / "site.yml") == {"one": ("same", []), "two": ("same", [])}
 
 
-async def test_each_playbook_has_its_own_state(project):
-    first, second = playbook(project), playbook(project, "other.yml")
-    await apply(first)
-    await apply(second)
-    assert await verdicts(first) == {"one": ("same", []), "two": ("same", [])}
-    paths = prepare(Request(playbook=first)).state_paths
-    states = load_states(paths, ["localhost"])[0]["localhost"]
-    assert [state.playbook for state in states] == ["other.yml", "site.yml"]
-
-
 async def test_check_does_not_change_the_state(project):
     site = playbook(project)
     await apply(site, dry_run=True)
     assert (await verdicts(site))["one"] == ("new", [])
-
-
-async def test_failed_task_is_unfinished_and_later_tasks_keep_their_entries(project):
-    site = playbook(project)
-    await apply(site)
-    (project / "one").unlink()
-    (project / "one").mkdir()
-    await apply(site)
-    assert await verdicts(site) == {"one": ("unfinished", []), "two": ("same", [])}
 
 
 async def test_deleted_task_is_removed_from_the_state(project):
@@ -127,19 +85,6 @@ def test_names_cannot_escape_the_state_folder(tmp_path, name):
     path = StatePaths(tmp_path, tmp_path, None, single_target=True).of(name, name)
     assert path.parent.parent == tmp_path / ".preflight/state"
     assert ".." not in path.parts
-
-
-async def test_damaged_file_is_reported_and_preserved(project):
-    site = playbook(project)
-    await apply(site)
-    (path,) = project.rglob("state/localhost/*.json")
-    path.write_text("{")
-    with pytest.raises(ConfigError, match="is damaged"):
-        await verdicts(site)
-    warnings = [event.summary for event in await apply(site) if isinstance(event, Diagnostic)]
-    assert len(warnings) == 1
-    assert "is damaged" in warnings[0]
-    assert path.read_text() == "{"
 
 
 async def test_state_of_preflight_1_is_read(project):
@@ -160,14 +105,6 @@ async def test_state_of_preflight_1_is_read(project):
         "two": ("same", []),
         "gone": ("removed", []),
     }
-
-
-async def test_state_file_option_replaces_the_default(project):
-    site = playbook(project)
-    await apply(site, state_file=project / "mine.json")
-    assert (project / "mine.json").is_file()
-    assert (await verdicts(site))["one"] == ("new", [])
-    assert (await verdicts(site, state_file=project / "mine.json"))["one"] == ("same", [])
 
 
 async def test_state_file_of_another_target_is_refused(project):

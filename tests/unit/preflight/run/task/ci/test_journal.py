@@ -8,7 +8,6 @@ from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import prepare
 from preflight.errors import ConfigError
 from preflight.events import ItemFinished, TaskFinished
-from preflight.plan.completed_tasks import unfinished_tasks
 from preflight.records.run_folders import RecordWriter, list_runs
 from preflight.request import Request, retry_request
 from preflight.run.task import retries
@@ -53,32 +52,9 @@ async def test_change_is_not_made_if_its_trigger_cannot_be_saved(apply, tmp_path
     assert not (tmp_path / "f").exists()
 
 
-@each_shape
-@pytest.mark.parametrize("script", ["touch made; false", "false"])
-async def test_failed_cause_keeps_its_trigger_if_it_changed(apply, tmp_path, shape, script):
-    guarded = {"script": script, "unless": ["test", "-e", "made"]}
-    await apply({"name": "cause", **shape, "shell": guarded}, RESTART)
-    has_changed = (tmp_path / "made").exists()
-    (tmp_path / "made").touch()
-    await apply({"name": "cause", **shape, "shell": guarded}, RESTART)
-    assert (tmp_path / "restarted").exists() == has_changed
-
-
 def setup(script, shape, **keys):
     command = {"script": script, "working_dir": "work", "creates": "db"}
     return {"name": "setup", **shape, **keys, "shell": command}
-
-
-@each_shape
-@pytest.mark.parametrize("attempts", [{}, {"retries": 1}])
-async def test_command_that_never_started_keeps_its_creates(apply, tmp_path, shape, attempts):
-    task = setup("echo empty >db", shape, **attempts)
-    events = await apply(task)
-    assert results(events) == [("failed", "module_error")]
-    assert unfinished_tasks(events, None) == ({"localhost": {"setup": [0]}} if shape else {})
-    (tmp_path / "work").mkdir()
-    (tmp_path / "work/db").write_text("visitors")
-    assert results(await apply(task)) == [("ok", "")]
 
 
 @each_shape

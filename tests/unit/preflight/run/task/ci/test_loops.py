@@ -14,7 +14,6 @@ import pytest
 from preflight.control import RunControl
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events import (
-    Basis,
     Change,
     ItemFinished,
     Phase,
@@ -23,7 +22,6 @@ from preflight.events import (
     TaskProgress,
 )
 from preflight.events.bus import Bus
-from preflight.history.evidence import Ledger, Run
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -307,14 +305,6 @@ def test_batch_module_checks_all_and_applies_only_due_items() -> None:
     assert module.shared == {"same"}
 
 
-@pytest.mark.parametrize(("changes", "calls"), [([], 1), ([0], 3), (range(100), 2)])
-def test_plugin_loop_takes_few_calls(changes, calls) -> None:
-    module = BatchModule()
-    run(module, spec(entries(*("change" if n in changes else "ok" for n in range(100)))))
-    assert len(module.batches) == calls
-    assert sum(line.startswith("check") for line in module.log) < 200
-
-
 def test_crashed_batch_keeps_reported_results() -> None:
     outcome = run(BatchModule(dies_after=1), spec(entries("change", "change", "change")))
     assert [outcome.items[n][0] for n in range(3)] == ["changed", "failed", "failed"]
@@ -371,21 +361,6 @@ class MixedModule(PerItemModule):
 
 def mixed_items(*kinds: str) -> list[dict[str, object]]:
     return [{"n": n, "kind": kind} for n, kind in enumerate(kinds)]
-
-
-@pytest.mark.parametrize("ignore_errors", [False, True])
-@pytest.mark.parametrize("first", ["ok", "changes"])
-@pytest.mark.parametrize(
-    "second", ["ok", "changes", "check fails", "apply fails", "cannot tell", "refused"]
-)
-async def test_a_loop_is_in_order_only_if_every_item_is(first, second, ignore_errors) -> None:
-    task = spec(mixed_items(first, second), ignore_errors=ignore_errors)
-    finished = (await run_async(MixedModule(), task)).task
-    ledger = Ledger()
-    event = msgspec.structs.replace(finished, basis=Basis(task="t", login="pc"))
-    ledger.finish_task(Run("run", "apply", "site.yml", frozenset(), {}), event)
-    (entry,) = ledger.evidence.values()
-    assert (not entry.differs and entry.incomplete is None) == (second in ("ok", "changes"))
 
 
 async def test_a_refused_loop_says_what_it_changed_and_why_each_item_was_refused() -> None:

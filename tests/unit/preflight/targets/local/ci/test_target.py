@@ -8,7 +8,6 @@ import stat
 import threading
 import time
 from collections.abc import Callable
-from functools import cache
 from pathlib import Path
 
 import pytest
@@ -18,7 +17,6 @@ from preflight.interfaces.target import KillReport
 from preflight.targets.local.target import LocalTarget
 from tests.support.fake_plugin import is_alive
 from tests.support.loop import in_loop
-from tests.support.memory import peak_kib, reset_peak_kib
 from tests.support.processes import kill_and_wait, start_daemon, until_exists
 from tests.support.waiting import TIMEOUT_S, default_timeout, yield_to_loop
 
@@ -44,30 +42,10 @@ class Lines:
 
 
 @in_loop
-async def test_grandchild_holding_the_pipes_does_not_block() -> None:
-    async with default_timeout():
-        result = await LocalTarget("box").exec("sleep 60 & echo $!")
-    assert result.exit_code == 0
-    assert is_alive(int(result.text))
-    kill_and_wait(int(result.text))
-
-
-@in_loop
 async def test_detached_grandchild_does_not_block() -> None:
     result = await LocalTarget("box").exec(f"{start_daemon('sleep 60')}; echo $!")
     assert is_alive(int(result.text))
     kill_and_wait(int(result.text))
-
-
-@in_loop
-async def test_daemon_that_keeps_writing_does_not_block(tmp_path) -> None:
-    writing = tmp_path / "writing"
-    script = f"setsid timeout 60 yes & {until_exists(writing)}; echo hi >&2"
-    on_first_line = cache(lambda *_: writing.touch())
-    async with default_timeout():
-        result = await LocalTarget("box").exec(script, on_line=on_first_line, keep_bytes=1000)
-    assert result.error_text == "hi\n"
-    assert len(result.stdout) == 1000
 
 
 async def run_and_cancel(
@@ -116,18 +94,6 @@ async def test_sigterm_handler_can_finish() -> None:
     assert report.how == "SIGTERM"
 
 
-@in_loop
-@pytest.mark.parametrize(("trap", "signal_name"), [("", "SIGTERM"), ('trap "" TERM;', "SIGKILL")])
-async def test_cancel_kills_processes_that_left_the_group(request, trap, signal_name) -> None:
-    if not trap:
-        request.getfixturevalue("long_grace")
-    pids, (report,), _ = await run_and_cancel(
-        f"setsid sh -c '{trap} sleep 60 & echo $$ $!; wait' & wait"
-    )
-    assert not any(is_alive(pid) for pid in pids)
-    assert (report.how, report.survivors) == (signal_name, [])
-
-
 @pytest.mark.usefixtures("long_grace")
 @in_loop
 async def test_late_daemon_is_found_despite_an_earlier_scan(
@@ -146,33 +112,6 @@ async def test_cancel_spares_daemons_of_finished_scripts() -> None:
     await run_and_cancel("echo $$; sleep 60")
     assert is_alive(int(left.text))
     kill_and_wait(int(left.text))
-
-
-@in_loop
-async def test_second_cancel_does_not_interrupt_the_kill() -> None:
-    script = "trap '' TERM; echo $$; while :; do sleep 60; done"
-    pids, reports, elapsed = await run_and_cancel(script, lambda running: running.cancel())
-    assert not is_alive(pids[0])
-    assert elapsed >= 1.0
-    assert [report.how for report in reports] == ["SIGKILL"]
-
-
-@pytest.mark.usefixtures("whole_lines")
-@in_loop
-async def test_million_lines_use_bounded_memory() -> None:
-    before = reset_peak_kib()
-    count = 0
-
-    def on_line(_: str, line: str) -> None:
-        nonlocal count
-        count += 1
-        assert line == str(count)
-
-    result = await LocalTarget("box").exec("seq 1000000", on_line=on_line, keep_bytes=MIB)
-    assert count == 1_000_000
-    assert result.truncated
-    assert len(result.stdout) == MIB
-    assert peak_kib() - before < 32 * 1024
 
 
 @pytest.mark.usefixtures("whole_lines")
@@ -197,13 +136,6 @@ async def test_lines_are_streamed() -> None:
     await lines.wait(1)
     await running
     assert [line for _, line in lines.all] == ["one", "two"]
-
-
-@in_loop
-async def test_megabyte_script_keeps_its_stdin() -> None:
-    script = "# " + "x" * MIB + "\nread line; echo got $line; exit 5"
-    result = await LocalTarget("box").exec(script, stdin=b"hello\n")
-    assert (result.text, result.exit_code) == ("got hello\n", 5)
 
 
 @in_loop

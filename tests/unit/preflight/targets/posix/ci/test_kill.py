@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
-from tests.support.proc_tree import SHELLS, Entry, run_on_proc, signalled, write_proc
+from tests.support.proc_tree import Entry, run_on_proc, signalled, write_proc
 
 OP = "0123456789abcdef"
 OTHER_OP = "fedcba9876543210"
@@ -34,37 +32,12 @@ OPERATION = [
 ALL = {entry.pid for entry in OPERATION}
 
 
-@pytest.mark.parametrize("shell", SHELLS)
-def test_finds_the_whole_operation_and_nothing_else(shell: list[str], tmp_path: Path) -> None:
-    proc = write_proc(tmp_path, MACHINE + OPERATION)
-    lines = run_on_proc(shell, proc, f"pf_kill {OP} 100 500 100")
-    assert signalled(lines) == ALL
-    assert all(" TERM " in line for line in lines if line.startswith("signal"))
-    assert lines[-1] == f"D {OP} SIGTERM"
-
-
-@pytest.mark.parametrize("shell", SHELLS)
-def test_invalid_leader_matches_nothing(shell: list[str], tmp_path: Path) -> None:
-    leaders = ["0", "1", "-1", "-", "00", "07", "", "x", "1;2", "-100", "99999999999"]
-    proc = write_proc(tmp_path, MACHINE)
-    for_each = "\n".join(f"(pf_kill {OTHER_OP} '{leader}' 0 100)" for leader in leaders)
-    assert run_on_proc(shell, proc, for_each) == [f"D {OTHER_OP} none"] * len(leaders)
-
-
 def test_group_0_of_pid_1_is_never_a_group(tmp_path: Path) -> None:
     """Following group 0 would reach every process in a container."""
     odd = [Entry(200, 0, 0, 600, op=OP), Entry(201, 0, 0, 601), Entry(202, 200, 0, 602)]
     proc = write_proc(tmp_path, MACHINE + odd)
     lines = run_on_proc(["sh"], proc, f"pf_kill {OP} 0 500 100")
     assert signalled(lines) == {200, 202}  # the marked one and its child, not their group 0
-
-
-def test_older_processes_are_never_signalled(tmp_path: Path) -> None:
-    older = [Entry(110, 100, 100, 499), Entry(111, 100, 100, 499, op=OP), Entry(112, 111, 111, 500)]
-    proc = write_proc(tmp_path, MACHINE + OPERATION + older)
-    lines = run_on_proc(["sh"], proc, f"pf_kill {OP} 100 500 100", stubborn=" ".join(map(str, ALL)))
-    assert signalled(lines) == ALL
-    assert lines[-1].startswith(f"D {OP} SIGKILL ")
 
 
 def test_the_control_shell_and_its_ancestors_are_never_signalled(tmp_path: Path) -> None:
@@ -87,27 +60,6 @@ def test_reused_pid_is_not_signalled(tmp_path: Path) -> None:
     ]
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        "\n70 (x",
-        "x) S 1 100 100 0 -1",
-        ")\n70 (y) S 100 100",
-        "a b) R 100",
-        "\n1 (",
-        "((",
-        "*",
-        "$(id)",
-    ],
-)
-def test_forged_process_name_is_harmless(name: str, tmp_path: Path) -> None:
-    forged = [Entry(120, 100, 100, 520, op=OP, name=name)]
-    proc = write_proc(tmp_path, MACHINE + OPERATION + forged)
-    lines = run_on_proc(["sh"], proc, f"pf_kill {OP} 100 450 100")
-    assert signalled(lines) <= ALL | {120}
-    assert signalled(lines) >= ALL
-
-
 def test_sigkill_follows_sigterm_and_survivors_are_reported(tmp_path: Path) -> None:
     proc = write_proc(tmp_path, MACHINE + OPERATION)
     lines = run_on_proc(["sh"], proc, f"pf_kill {OP} 100 500 100", stubborn="101:TERM 104")
@@ -120,12 +72,6 @@ def test_without_a_grace_the_first_signal_is_kill(tmp_path: Path) -> None:
     lines = run_on_proc(["sh"], proc, f"pf_kill {OP} 100 500 0")
     assert signalled(lines) == ALL
     assert not [line for line in lines if " TERM " in line]
-
-
-def test_zombie_is_not_a_survivor(tmp_path: Path) -> None:
-    dead = [Entry(130, 60, 130, 500, op=OP, state="Z")]
-    proc = write_proc(tmp_path, MACHINE + dead)
-    assert run_on_proc(["sh"], proc, f"pf_kill {OP} 130 500 100") == [f"D {OP} none"]
 
 
 def test_only_a_child_of_the_work_shell_or_a_marked_process_is_a_leader(tmp_path: Path) -> None:
@@ -155,14 +101,3 @@ def test_operation_starts_with_its_oldest_marked_process(tmp_path: Path) -> None
     for op, oldest in {OP: "500", OTHER_OP: "900", OP[:8]: "900", "": "900", "-": "900"}.items():
         call = f"pf_oldest_marked '{op}'; echo $pf_since"
         assert run_on_proc(["sh"], proc, call, setup="pf_own_start=900") == [oldest]
-
-
-@pytest.mark.parametrize("grace", [10, 100, 300])
-def test_a_fast_machine_gives_the_whole_grace_period(tmp_path: Path, grace: int) -> None:
-    proc = write_proc(tmp_path, MACHINE + OPERATION)
-    setup = 'sleep() { echo "sleep $1"; }'
-    call = f"pf_kill {OP} 100 500 {grace}"
-    lines = run_on_proc(["sh"], proc, call, stubborn="101:TERM", setup=setup)
-    before = lines[: lines.index("signal KILL 101")]
-    slept_s = sum(float(line.split()[1]) for line in before if line.startswith("sleep "))
-    assert round(slept_s * 100) == grace

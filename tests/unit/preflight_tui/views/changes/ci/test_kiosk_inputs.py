@@ -118,6 +118,7 @@ async def test_a_list_of_folders_is_named(edit):
     assert await edit(FILMS, {"media_folder": ["films"]}) == []
 
 
+@pytest.mark.full_except("sound_output")
 @pytest.mark.parametrize("name", EDITS)
 async def test_an_input_is_named_when_added_edited_and_removed(edit, name):
     base, first, second, text = EDITS[name]
@@ -173,6 +174,7 @@ async def test_without_an_old_list_the_new_one_is_given(edit):
     assert await edit(locked, locked, lacks=[NOTE]) == []
 
 
+@pytest.mark.full_except("{}@")
 @pytest.mark.parametrize("login", ["http://staff:{}@", "staff:{}@", "http://staff:1/{}@", "{}@"])
 async def test_a_login_is_not_shown(edit, login):
     page = PAGE | {"refresh_seconds": 30}

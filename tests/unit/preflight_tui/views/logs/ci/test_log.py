@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from preflight.events import (
     AnyEvent,
@@ -48,14 +46,6 @@ def recorded(*batches: list[str]) -> tuple[Store, LogReader]:
             record.add(line)
             store.feed(line)
     return store, LogReader(record, store.log(KEY))
-
-
-@given(st.lists(st.lists(st.text(max_size=5), max_size=4), max_size=20))
-def test_every_line_is_found_by_its_number(batches: list[list[str]]) -> None:
-    _, reader = recorded(*batches)
-    expected = [text for batch in batches for text in batch]
-    assert len(reader) == len(expected)
-    assert [reader.row(line).text for line in range(len(reader))] == expected
 
 
 def test_index_uses_sixteen_bytes_per_event() -> None:
