@@ -18,6 +18,7 @@ mount_root() {
     mkdir -p "$root" "$2/changes" "$2/work"
     mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/changes,workdir=$2/work" "$root"
     rm -rf "$root/var/lib/preflight-tui" # hide the tracking files of runs on this computer
+    rm -f "$root/etc/apt/apt.conf.d/docker-clean" # it makes each call of apt rebuild apt's cache
     mount -t proc proc "$root/proc"
     mount -t tmpfs -o mode=755 tmpfs "$root/run"
     mount -t tmpfs -o mode=1777 tmpfs "$root/tmp"
