@@ -67,6 +67,7 @@ class Context:
     the check asks for it.
     ``inventory`` describes the target, for a plugin with ``needs_inventory``. In ``validate``,
     ``unknown_params`` names the params that still contain a template or a secret's reference.
+    ``allowed`` has the names of the findings that the user has overruled for the task.
     """
 
     def __init__(
@@ -100,6 +101,7 @@ class Context:
         self.apply_follows = apply_follows
         self.inventory = inventory
         self.unknown_params: frozenset[str] = frozenset()
+        self.allowed: frozenset[str] = frozenset() if parent is None else parent.allowed
         self._cache_dir = cache_dir
         # What the call has seen of the target, which may explain an exception.
         self.files_read: set[str] = set()

@@ -42,7 +42,8 @@ if TYPE_CHECKING:
         Optional members are ``start(ctx, info)``, called during the handshake; ``configure(ctx,
         config)``, called once after it; the dataclasses ``params`` and ``config``, or the dicts
         ``params_schema`` and ``config_schema``; ``check_batch`` and ``apply_batch``;
-        ``validate(ctx, args)``; ``needs_inventory``; and ``supports_become``.
+        ``validate(ctx, args)``; ``needs_inventory``; ``supports_become``; and
+        ``becomes_on_demand``.
         """
 
         @property
@@ -195,6 +196,7 @@ class Dispatcher:
             if call.ctx.has_capability(protocol.INVENTORY):
                 inventory = _object(params.get("inventory"), "inventory")
                 call.ctx.inventory = Inventory.from_wire(inventory)
+            call.ctx.allowed = frozenset(strings_in(params.get("allowed")))
             if call.method == "validate":
                 return self._validate(call.ctx, params)
             if call.method == "configure":

@@ -129,6 +129,7 @@ class Handle:
         hide_output: bool = False,
         as_login: bool = False,
         as_user: str = "",
+        sudo_password: str = "",
         timeout: float | None = None,
     ) -> RunResult:
         """Run a script in the target's native shell.
@@ -140,12 +141,15 @@ class Handle:
         ``stdin`` and the variables in ``env`` are never recorded, so use them for passwords. On a
         host without ``preflight-tui/input``, they raise HandleError and the script does not run.
         ``hide_output`` keeps what it prints out of a wire trace too, since it may repeat its input.
+        The task's sudo uses ``sudo_password`` if the project has stored no password of its own.
         """
         _require_text("run_command", script, ": use shlex.join() to convert a list of arguments")
         params: dict[str, object] = {"script": script, **_command_input(stdin, env or {})}
         if (stdin or env) and not self._ctx.has_capability(INPUT):
             raise HandleError(f"stdin and env need a host with {INPUT}: upgrade preflight-tui")
         params |= self._account(as_login, as_user)
+        if sudo_password:
+            params["sudo_password"] = sudo_password
         if hide_output:
             params["hide_output"] = True
         is_live = stream and self._ctx.has_capability(STREAM)
@@ -413,6 +417,13 @@ class Handle:
             raise HandleError(f"mask needs a host with {MASKING}: upgrade preflight-tui")
         # A cancel must not stop it, since the clean-up may use the secret.
         self._port.request("mask", {"text": text}, self._cleanup_ctx, None)
+
+    def mark_public(self, text: str) -> None:
+        """Show this exact text as it is, even if a secret happens to be a part of it."""
+        self._require_open()
+        _require_text("mark_public", text)
+        if self._ctx.has_capability(MASKING):
+            self._port.request("mask", {"text": "", "public": text}, self._cleanup_ctx, None)
 
     if TYPE_CHECKING:
 

@@ -16,6 +16,8 @@ _NOT_SHOWN: tuple[object, ...] = (
     ("cannot_predict", False),
     ("changed", None),
     ("skipped", False),
+    ("stopped_early", False),
+    ("files_read", dict[str, float]()),
     ("interrupted", False),
     ("token", ""),
 )
@@ -72,7 +74,9 @@ class CheckResult(_Value):
 
     ``cannot_predict`` says that only an apply can tell whether there is more to do than the listed
     ``changes``. It implies ``needs_change``, but only the listed changes count as drift.
-    ``skipped`` says that the task does not apply to this target.
+    ``stopped_early`` adds that the check has not looked at all that an apply would do.
+    ``skipped`` says that the task does not apply to this target. ``files_read`` maps the files on
+    the controller that the call has read to the Unix time of that, so that the status tracks them.
     """
 
     __slots__ = (
@@ -80,10 +84,12 @@ class CheckResult(_Value):
         "changes",
         "data",
         "error",
+        "files_read",
         "message",
         "needs_change",
         "needs_restart",
         "skipped",
+        "stopped_early",
         "warnings",
     )
 
@@ -99,8 +105,13 @@ class CheckResult(_Value):
         needs_restart: bool | None = None,
         cannot_predict: bool = False,
         skipped: bool = False,
+        stopped_early: bool = False,
+        files_read: Mapping[str, float] | None = None,
     ) -> None:
         self.skipped = bool(skipped)
+        self.stopped_early = bool(stopped_early)
+        self.files_read = dict(files_read or {})
+        cannot_predict = cannot_predict or stopped_early
         if cannot_predict:
             needs_change = True
         elif needs_change is ...:
@@ -139,6 +150,7 @@ class ApplyResult(_Value):
         "changed",
         "data",
         "error",
+        "files_read",
         "message",
         "needs_restart",
         "settles_later",
@@ -157,8 +169,10 @@ class ApplyResult(_Value):
         settles_later: bool = False,
         changed: bool | None = None,
         skipped: bool = False,
+        files_read: Mapping[str, float] | None = None,
     ) -> None:
         self.skipped = bool(skipped)
+        self.files_read = dict(files_read or {})
         self.changed = None if changed is None else bool(changed)
         self.settles_later = bool(settles_later)
         self.message = message
@@ -176,18 +190,25 @@ class ApplyResult(_Value):
 
 
 class Finding(_Value):
-    """A mistake that ``validate`` has found. Without a ``file``, it is shown at the task."""
+    """A mistake that ``validate`` has found. Without a ``file``, it is shown at the task.
 
-    __slots__ = ("file", "line", "message")
+    ``name`` is that of one of preflight's warnings, by which the user can overrule the finding.
+    """
 
-    def __init__(self, message: str, file: str | PathLike[str] = "", line: int = 0) -> None:
+    __slots__ = ("file", "line", "message", "name")
+
+    def __init__(
+        self, message: str, file: str | PathLike[str] = "", line: int = 0, *, name: str = ""
+    ) -> None:
+        self.name = str(name)
         self.message = str(message)
         self.file = str(file)
         self.line = int(line)
 
     def to_wire(self) -> dict[str, object]:
         """Return this finding as an entry of ``errors`` or ``warnings``."""
-        return {"message": self.message, "file": self.file, "line": self.line}
+        wire: dict[str, object] = {"message": self.message, "file": self.file, "line": self.line}
+        return {**wire, "name": self.name} if self.name else wire
 
 
 class ValidateResult(_Value):
@@ -311,6 +332,8 @@ class Inventory(_Value):
 
     ``addresses``, ``members`` and ``variable_hosts`` describe the whole inventory: the address of
     each host, the hosts of each group, and the hosts that have each such variable, or ``all``.
+    ``ports`` and ``logins`` have the hosts for which the inventory sets a port or a user name.
+    ``selection`` has the hosts of the whole run, in all of its waves.
     """
 
     __slots__ = (
@@ -319,9 +342,12 @@ class Inventory(_Value):
         "ansible_paths",
         "groups",
         "login",
+        "logins",
         "members",
         "name",
         "playbook_folder",
+        "ports",
+        "selection",
         "variable_hosts",
         "variables",
     )
@@ -339,7 +365,13 @@ class Inventory(_Value):
         addresses: Mapping[str, str] | None = None,
         members: Mapping[str, Iterable[str]] | None = None,
         variable_hosts: Mapping[str, Iterable[str]] | None = None,
+        ports: Mapping[str, int] | None = None,
+        logins: Mapping[str, str] | None = None,
+        selection: Iterable[str] = (),
     ) -> None:
+        self.ports = dict(ports or {})
+        self.logins = dict(logins or {})
+        self.selection = _texts(selection)
         self.name = name
         self.address = address
         self.groups = _texts(groups)
@@ -361,12 +393,15 @@ class Inventory(_Value):
         """Parse ``inventory`` from a call. Missing or invalid fields are empty."""
         names = ("name", "address", "login", "playbook_folder")
         fields = {name: text for name in names if isinstance(text := wire.get(name), str)}
-        addresses = _object_in(wire.get("addresses"))
+        ports = _object_in(wire.get("ports"))
         return cls(
             groups=strings_in(wire.get("groups")),
             ansible_paths=strings_in(wire.get("ansible_paths")),
             variables=strings_in(wire.get("variables")),
-            addresses={host: text for host, text in addresses.items() if isinstance(text, str)},
+            addresses=_texts_in(wire.get("addresses")),
+            ports={host: port for host, port in ports.items() if isinstance(port, int)},
+            logins=_texts_in(wire.get("logins")),
+            selection=strings_in(wire.get("selection")),
             members=_lists_in(wire.get("members")),
             variable_hosts=_lists_in(wire.get("variable_hosts")),
             **fields,
@@ -375,6 +410,10 @@ class Inventory(_Value):
 
 def _object_in(value: object) -> dict[str, object]:
     return value if isinstance(value, dict) else {}  # pyright: ignore[reportUnknownVariableType]  # JSON has only such objects
+
+
+def _texts_in(value: object) -> dict[str, str]:
+    return {name: text for name, text in _object_in(value).items() if isinstance(text, str)}
 
 
 def _lists_in(value: object) -> dict[str, Iterable[str]]:
@@ -476,12 +515,17 @@ def _details(result: CheckResult | ApplyResult) -> dict[str, object]:
 
 def outcome_members(result: CheckResult | ApplyResult) -> dict[str, object]:
     """Return the members that the extension ``preflight-tui/outcomes`` adds to a result."""
+    members: dict[str, object] = {
+        name: value
+        for name in ("stopped_early", "files_read")
+        if (value := getattr(result, name, None))
+    }
     if getattr(result, "cannot_predict", False):
-        return {"cannot_predict": True}
+        return {"cannot_predict": True, **members}
     if getattr(result, "skipped", False):
-        return {"skipped": True}
+        return {"skipped": True, **members}
     changed = getattr(result, "changed", None)
-    return {"changed": changed} if isinstance(changed, bool) else {}
+    return {"changed": changed, **members} if isinstance(changed, bool) else members
 
 
 def _raw_if_different(text: str, raw: bytes | None) -> bytes | None:

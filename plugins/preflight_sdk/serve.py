@@ -321,6 +321,8 @@ class Session:
         has_own_batch = callable(getattr(self._dispatcher.module, "apply_batch", None))
         if has_own_batch and protocol.RECHECK in agreement.capabilities:
             result["applies_together"] = True
+        if getattr(self._dispatcher.module, "becomes_on_demand", False):
+            result["becomes_on_demand"] = True
         frame = result_frame(id_text, {**result, **schemas})
         if len(frame) > agreement.peer_limit:
             message = errors.too_large("initialize result", len(frame), agreement.peer_limit)

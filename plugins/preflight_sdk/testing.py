@@ -134,7 +134,8 @@ class _Port:
     def request(self, method: str, params: Params, ctx: Context, timeout: float | None) -> Params:
         self._stop_if_killed()
         if method == "mask":  # no operation: it has no number, and nothing refuses it
-            self._outcome.masked.append(str(params["text"]))
+            if "public" not in params:
+                self._outcome.masked.append(str(params["text"]))
             return {}
         ctx.raise_if_cancelled()
         if method == "close_forward":

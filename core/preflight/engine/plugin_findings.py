@@ -5,6 +5,7 @@ every target, unless the variables disable that item. Equal questions are asked 
 
 Its errors refuse the run. The exception is an error about only some targets, in a task whose
 condition needs a fact: that condition may be there to keep the task from those very targets.
+An error that has the name of a warning becomes that warning, so the user's settings decide.
 """
 
 from __future__ import annotations
@@ -107,7 +108,7 @@ def _questions(
     params_schema = None
     with suppress(InvalidSchemaError):  # the run warns of it
         params_schema = Schema(handshake.params_schema or {})
-    inventory = PluginInventory(prepared.project, playbook.path)
+    inventory = PluginInventory(prepared.project, playbook.path, prepared.selection)
     for plan in prepared.plans:
         tasks = {task.key: task for task in plan.selected_tasks if task.module == plugin.name}
         if not tasks:
@@ -211,7 +212,10 @@ def _sort_findings(
         if finding.file:
             problem.file = os.path.abspath(plugin.folder / finding.file)
             problem.line = finding.line
-        if is_error and (is_general or any(question.is_enabled for question in questions)):
+        refuses = is_error and (is_general or any(question.is_enabled for question in questions))
+        if name := next((name for name in Warn if name == finding.name), None):
+            warnings.append(task.warning(name.saying(message, is_advisory=not refuses)).at(problem))
+        elif refuses:
             errors.append(problem)
         else:
             warnings.append(task.warning(Warn.FROM_PLUGIN.saying(message)).at(problem))
@@ -230,16 +234,6 @@ def _reported_sources(
             if (task.key, source) not in names:
                 lookup = SourceLookup(task.folders(prepared.playbook.path), start)
                 path = Path(os.path.abspath(plugin.folder / os.path.expanduser(source)))
-                names[task.key, source] = _portable_name(path, lookup, project)
+                names[task.key, source] = lookup.portable_name(path, project)
             found.setdefault((task.key, target), set()).add(names[task.key, source])
     return tuple((*key, tuple(sorted(sources))) for key, sources in found.items())
-
-
-def _portable_name(path: Path, lookup: SourceLookup, project: Path) -> str:
-    """Return a name for ``path`` that starts at the task's folder or at the home folder."""
-    candidates: list[str] = []
-    if path.is_relative_to(os.path.abspath(project)):
-        candidates += (Path(os.path.relpath(path, folder)).as_posix() for folder in lookup.folders)
-    elif path.is_relative_to(Path.home()):
-        candidates.append(f"~/{path.relative_to(Path.home()).as_posix()}")
-    return next((name for name in candidates if lookup.find(name) == path), str(path))

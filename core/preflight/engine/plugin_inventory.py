@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from preflight.parsing.ansible_vault import is_encrypted
@@ -19,7 +19,7 @@ from preflight.project.playbook.plugin_sources import is_command_line
 class PluginInventory:
     """What plugins may know about the inventory. It has no value of a variable."""
 
-    def __init__(self, project: Project, playbook: Path) -> None:
+    def __init__(self, project: Project, playbook: Path, selection: Sequence[Host]) -> None:
         folder = Path(os.path.abspath(playbook)).parent
         has_ansible_inventory = project.ansible_order is not None
         self._project = project
@@ -28,6 +28,9 @@ class PluginInventory:
         self._addresses = {host.name: host.address for host in project.hosts}
         self._members = hosts_by_group(project.hosts, project.groups, project.ansible_order)
         self._variable_hosts = self._hosts_by_variable()
+        self._ports = {host.name: host.port for host in project.hosts if host.port}
+        self._logins = {host.name: host.username for host in project.hosts if host.username}
+        self._selection = [host.template_name or host.name for host in selection]
 
     def of(self, plan: TargetPlan) -> InventoryData:
         """Return the data for one target. All targets share the maps of the whole inventory."""
@@ -43,6 +46,9 @@ class PluginInventory:
             addresses=self._addresses,
             members=self._members,
             variable_hosts=self._variable_hosts,
+            ports=self._ports,
+            logins=self._logins,
+            selection=self._selection,
         )
 
     def _hosts_by_variable(self) -> dict[str, list[str]]:

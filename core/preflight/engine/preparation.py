@@ -112,9 +112,9 @@ _log = logging.getLogger(__name__)
 class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """Everything about a run that can be determined offline.
 
-    ``unpacked`` is the temporary folder with a bundle's files. ``single_target`` refers to the
-    original selection, which a retry may have narrowed. ``out_of_service`` has the selected hosts
-    that have no plan because of that mark.
+    ``unpacked`` is the temporary folder with a bundle's files. ``selection`` and
+    ``single_target`` refer to the original selection, which a retry may have narrowed.
+    ``out_of_service`` has the selected hosts that have no plan because of that mark.
     """
 
     request: Request
@@ -127,6 +127,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     reboot_journal: Path | None = None  # set for a bundle; see Builtin.in_bundle
     verify_folder: VerifyFolder | None = None  # set for a bundle
     staged_from: Checkout | None = None  # set for a bundle
+    selection: list[Host] = []
     single_target: bool = True
     saves_review: bool = False  # such a check refuses what the review's apply should not do
     retry_warnings: list[NamedWarning] = []  # also those about the command line
@@ -511,6 +512,7 @@ def try_prepare(
         discovery=discovery,
         plans=plans,
         vault=vault,
+        selection=hosts,
         single_target=single_target,
         out_of_service=out_of_service,
         retry_warnings=retry_warnings,

@@ -29,7 +29,7 @@ from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import JournalEntry
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
-from preflight.plugins.descriptors import DescriptorCache, may_become
+from preflight.plugins.descriptors import DescriptorCache, needs_sudo
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery, platform_of
 from preflight.plugins.launch import InventoryData, Prestarter, RunData
 from preflight.plugins.own_files import own_digests
@@ -186,6 +186,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             prestarter=prestarter,
             hide=scope.add_secret,
             hide_param=bus.hide_param,
+            mark_public=bus.mark_public,
         )
         return ModuleSet(self.discovery, pool, self.reboot_journal)
 
@@ -204,7 +205,7 @@ def inventories(prepared: Prepared) -> dict[str, InventoryData]:
         return {}
     from preflight.engine.plugin_inventory import PluginInventory  # most runs have no plugin
 
-    inventory = PluginInventory(prepared.project, prepared.playbook.path)
+    inventory = PluginInventory(prepared.project, prepared.playbook.path, prepared.selection)
     return {plan.host.name: inventory.of(plan) for plan in plans}
 
 
@@ -357,7 +358,7 @@ class ModuleSet:
         if self.is_plugin(name):
             plugin = self._discovery.get(name)
             return Requirements(
-                runtimes=WITH_DEVICES, elevates=lambda: plugin is not None and may_become(plugin)
+                runtimes=WITH_DEVICES, elevates=lambda: plugin is not None and needs_sudo(plugin)
             )
         requires = replace(BUILTINS[name].requires, needs_elevation=_needs_elevation)
         is_replaced = BUILTINS[name].in_bundle is not None and self._reboot_journal is not None

@@ -85,6 +85,10 @@ class Bus:
         self._secrets.add(value)
         PROCESS_SECRETS.hide(value)
 
+    def mark_public(self, text: str) -> None:
+        """Mask nothing within ``text`` in future events: see :meth:`Secrets.add_public`."""
+        self._secrets.add_public(text)
+
     def mask_secrets(self, text: str) -> str:
         """Mask secrets in ``text``, but not the values from :meth:`hide_param`."""
         return self._without_params.mask(text)

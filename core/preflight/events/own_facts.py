@@ -37,7 +37,10 @@ _BY_TYPE: dict[type[msgspec.Struct], tuple[str, ...]] = {
     types.TargetFinished: ("health_digest",),
     types.TargetReady: ("mac",),
     types.TargetStarted: ("groups",),
-    types.TaskFinished: ("difference", "given", "found", "secrets", "lost_commands"),
+    types.TaskFinished: (
+        *("difference", "given", "found", "files_read"),
+        *("secrets", "lost_commands"),
+    ),
     types.TaskStarted: ("claims",),
     types.WaveChanged: ("name",),
 }

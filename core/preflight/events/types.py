@@ -351,6 +351,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     ``changed_nothing`` marks a task that began its apply phase and did not succeed, but is known to
     have left the target as it was. ``cannot_predict`` marks a plugin's task that a dry run reports
     as ``changed`` only because an apply would run it: no change is predicted.
+    ``stopped_early`` marks one whose dry run did not reach its end. ``files_read`` has a digest of
+    each file that a plugin has read and that ``basis`` does not cover, by name.
     """
 
     status: Status
@@ -374,6 +376,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     partly_applied: bool = False
     changed_nothing: bool = False
     cannot_predict: bool = False
+    stopped_early: bool = False
+    files_read: dict[str, str] = {}
     never_started: bool = False
     lost_commands: list[str] = []
     needs_restart: bool | None = None

@@ -97,6 +97,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     ``rejected`` has the reason for each slide that was kept out, by its path in the media folder.
     ``has_earlier_version`` says for each whether an older file stayed; it is stored since 0.16.
     ``cannot_predict`` means that it ``differs`` only because its check could not tell otherwise.
+    ``stopped_early`` and ``files_read`` are as in the event.
     """
 
     playbook: str
@@ -118,6 +119,8 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     rejected: dict[str, str] = {}
     has_earlier_version: dict[str, bool] = {}
     cannot_predict: bool = False
+    stopped_early: bool = False
+    files_read: dict[str, str] = {}
 
 
 class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -241,7 +244,7 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
         self.evidence.pop(identity_without_basis(run.playbook, event.task), None)
         entry, previous = _entry_for(run, event), self.evidence.get(_identity(event.basis))
         entry = replace(entry, has_run=_has_run(run, event, previous))
-        entry = _with_rejected(entry, event, previous)
+        entry = _with_files_read(_with_rejected(entry, event, previous), run, event, previous)
         differed = previous is not None and previous.differs and event.status != "changed"
         has_begun_change = (
             previous is not None
@@ -347,6 +350,7 @@ def _entry_for(run: Run, event: TaskStarted | TaskFinished) -> Evidence:
         run_id=run.run_id,
         basis=event.basis,
         version=run.version,
+        stopped_early=isinstance(event, TaskFinished) and event.stopped_early,
     )
 
 
@@ -371,6 +375,19 @@ def _with_rejected(entry: Evidence, event: TaskFinished, previous: Evidence | No
         reasons = previous.rejected | reasons
         has_earlier_version = previous.has_earlier_version | has_earlier_version
     return replace(entry, rejected=reasons, has_earlier_version=has_earlier_version)
+
+
+def _with_files_read(
+    entry: Evidence, run: Run, event: TaskFinished, previous: Evidence | None
+) -> Evidence:
+    """A check that leaves work to an apply may not read all the files that the last apply read."""
+    if previous is None or run.mode != "check":
+        return replace(entry, files_read=event.files_read)
+    files = previous.files_read | event.files_read
+    is_edited = any(files[name] != digest for name, digest in previous.files_read.items())
+    if event.status == "ok":
+        files = event.files_read
+    return replace(entry, files_read=files, has_run=entry.has_run and not is_edited)
 
 
 def _would_change(run: Run, event: TaskFinished) -> bool:

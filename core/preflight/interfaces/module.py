@@ -65,6 +65,18 @@ JoinBatch = Callable[[Query], Awaitable[Answer | None]]
 OnPluginResult = Callable[[int, str, dict[str, object]], None]
 
 
+class ResultCoverage(Protocol):
+    """Collects, for a plugin's task, the files that its calls read and whether they saw all."""
+
+    def add(self, files_read: Mapping[str, float], *, stopped_early: bool) -> None:
+        """Record one result. ``files_read`` has the Unix time at which each path was read."""
+        ...
+
+    def paths(self) -> Mapping[str, Path]:
+        """Return the files that are not among the task's sources, by names for any checkout."""
+        ...
+
+
 class FileContent(NamedTuple):
     """The content of a small file, or ``None`` if it is missing."""
 
@@ -315,6 +327,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     # From the caller of the module, which may intercept what it reports
     is_for_plugin: bool = False  # a built-in module does a part of a plugin's work
     on_result: OnPluginResult = lambda _index, _message, _data: None
+    coverage: ResultCoverage | None = None
     on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
     accepts_result: Callable[[ExecResult], bool] | None = None  # if not just exit code 0
     on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id

@@ -9,7 +9,7 @@ from preflight.interfaces.logins import RenewsLogin
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.sudo import KeepsSudoShells
 from preflight.interfaces.target import Become
-from preflight.plugins.extensions import AccountParams
+from preflight.plugins.extensions import AccountParams, RunCommandParams
 
 CONNECTION_LOST_KIND = "connection_lost"
 
@@ -20,6 +20,8 @@ def account_for(params: AccountParams, become: Become | None, runtime: str) -> B
     Only the task can allow sudo, so that no plugin uses the sudo password on its own.
     """
     user = params.as_user
+    if become and not become.password and isinstance(params, RunCommandParams):
+        become = replace(become, password=params.sudo_password) if params.sudo_password else become
     if not user:
         return None if params.as_login else become
     if params.as_login:

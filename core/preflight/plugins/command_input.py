@@ -12,7 +12,7 @@ import msgspec
 from preflight.events.masking import MASK
 from preflight.parsing.nested import as_dict
 
-_INPUT_MEMBER = re.compile(rb'"(?:stdin|env)"\s*:')
+_INPUT_MEMBER = re.compile(rb'"(?:stdin|env|sudo_password)"\s*:')
 
 
 def without_input(line: bytes) -> bytes:
@@ -27,8 +27,7 @@ def without_input(line: bytes) -> bytes:
     if frame.get("method") != "run_command":
         return line
     params = as_dict(frame.get("params"))
-    if params.get("stdin"):
-        params["stdin"] = MASK
+    params |= {name: MASK for name in ("stdin", "sudo_password") if params.get(name)}
     if env := params.get("env"):
         params["env"] = dict.fromkeys(as_dict(env), MASK) or MASK
     return msgspec.json.encode({**frame, "params": params})

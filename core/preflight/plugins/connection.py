@@ -65,12 +65,14 @@ class PluginConnection:
         trace: WireTrace | None = None,
         started: PluginProcess | None = None,
         hide: Callable[[str], None] | None = None,
+        mark_public: Callable[[str], None] = lambda text: None,
     ) -> None:
         """Start the process, or adopt ``started``. Raises :class:`PluginError`.
 
         ``hide`` masks a secret for the whole run. Without it, ``mask`` is refused.
         """
         self._hide = hide
+        self._mark_public = mark_public
         self.plugin = plugin
         self.target = target
         self.emit = emit
@@ -199,8 +201,8 @@ class PluginConnection:
     def on_request(self, request: Request) -> None:
         """Serve a handle operation, or ``mask``."""
         if request.method == "mask" and self._hide and MASKING in self.ops.capabilities:
-            self.activity.count(MASKING)
-            serve_mask(request, self.peer, self._hide)
+            if serve_mask(request, self.peer, self._hide, self._mark_public):
+                self.activity.count(MASKING)
         elif self.target:
             if self._call_answered:
                 self.ops.bind(None)

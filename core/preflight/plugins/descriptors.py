@@ -79,6 +79,7 @@ class Descriptor(msgspec.Struct, frozen=True, kw_only=True):
     params_schema: dict[str, object] | None = None
     config_schema: dict[str, object] | None = None
     undeclared_schemas: dict[str, dict[str, object]] | None = None  # not stored up to 0.17.0
+    becomes_on_demand: bool = False
     ready_at: str = ""
     last_start: LastStart | None = None
 
@@ -121,6 +122,7 @@ class DescriptorCache:
                 params_schema=handshake.params_schema,
                 config_schema=handshake.config_schema,
                 undeclared_schemas=handshake.undeclared_schemas,
+                becomes_on_demand=handshake.becomes_on_demand,
             )
 
     def put_start(
@@ -191,6 +193,12 @@ def may_become(plugin: DiscoveredPlugin) -> bool:
     with contextlib.suppress(OSError):
         return not plugin.problem and b"become" in plugin.path.read_bytes()
     return False
+
+
+def needs_sudo(plugin: DiscoveredPlugin) -> bool:
+    """Return whether a plugin's task with ``become`` cannot work on a target without sudo."""
+    descriptor = DescriptorCache().get(plugin)
+    return may_become(plugin) and not (descriptor and descriptor.becomes_on_demand)
 
 
 def may_validate(plugin: DiscoveredPlugin) -> bool:

@@ -269,12 +269,13 @@ class RunCommandParams(AccountParams, frozen=True):
     """A script for the target's native shell. The untyped members belong to :data:`STREAM`.
 
     ``stdin``, which is base64 on the wire, and ``env`` belong to :data:`INPUT`. So does
-    ``hide_output``, which only the wire trace reads.
+    ``hide_output``, which only the wire trace reads. ``sudo_password`` belongs to :data:`ACCOUNTS`.
     """
 
     script: str
     stdin: bytes | None = None
     env: dict[str, str] | None = None
+    sudo_password: str = ""
     stream: object = None
     index: object = None
     parent: int | None = None

@@ -62,6 +62,9 @@ class InventoryData(msgspec.Struct, frozen=True, kw_only=True):
     addresses: dict[str, str] = {}
     members: dict[str, list[str]] = {}
     variable_hosts: dict[str, list[str]] = {}
+    ports: dict[str, int] = {}
+    logins: dict[str, str] = {}
+    selection: list[str] = []
 
 
 class PluginProcess:

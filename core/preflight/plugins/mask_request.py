@@ -15,17 +15,24 @@ from preflight.plugins.rpc.peer import Peer
 
 
 class MaskParams(msgspec.Struct, frozen=True):
-    """The params of ``mask``."""
+    """The params of ``mask``. ``public`` is a text within which no secret needs masking."""
 
     text: str
+    public: str = ""
 
 
-def serve_mask(request: Request, peer: Peer, hide: Callable[[str], None]) -> None:
-    """Hide the text, and only then answer, since the plugin may print it at once."""
+def serve_mask(
+    request: Request, peer: Peer, hide: Callable[[str], None], mark_public: Callable[[str], None]
+) -> bool:
+    """Answer only after hiding the text, which may be printed at once. Return whether it was."""
     try:
         params = decode(request.params, MaskParams)
     except ValueError as exc:
         peer.send_error(request.id, INVALID_PARAMS, f"mask: {exc}")
-        return
-    hide(params.text)
+        return False
+    if params.public:
+        mark_public(params.public)
+    else:
+        hide(params.text)
     peer.send_result(request.id, b"{}")
+    return not params.public

@@ -75,6 +75,7 @@ class PluginModule:
             is_skipped=outcome.skipped is True,
         )
         SecondCheck.of(ctx).note_check(ctx.item_index, check.changes)
+        await _bind_files_read(ctx)
         return await FileRules.of(ctx).applied_to(check, ctx)
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
@@ -295,6 +296,8 @@ class PluginModule:
             ):
                 async with with_file_rules(report, ctx) as on_result:
                     interruption = await self._send_batch(method, batch, ctx, on_result)
+                if method == "check":
+                    await _bind_files_read(ctx.for_item(min(batch.indexes)))
                 for index in batch.indexes.difference(batch.pending):
                     del remaining[index]
                 if batch.pending or batch.has_stopped:
@@ -379,6 +382,12 @@ class _LoopItem:
     def __init__(self, module: PluginModule) -> None:
         self.check = module.check
         self.apply = module.apply_unverified
+
+
+async def _bind_files_read(ctx: TaskContext) -> None:
+    """Let a review cover the files that the task's checks have read."""
+    for name, path in ctx.coverage.paths().items() if ctx.coverage else ():
+        await ctx.review.bind_source(ctx.item_index, name, path)
 
 
 def _accept(session: Session, response: Response, ctx: TaskContext) -> Outcome:

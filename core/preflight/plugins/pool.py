@@ -56,6 +56,7 @@ class PluginPool:
         prestarter: Prestarter | None = None,
         hide: Callable[[str], None] | None = None,
         hide_param: Callable[[str], None] = lambda value: None,
+        mark_public: Callable[[str], None] = lambda text: None,
     ) -> None:
         self._target = target
         self._emit = emit
@@ -67,6 +68,7 @@ class PluginPool:
         self._descriptors = descriptors
         self._trace = trace
         self._hide = hide
+        self._mark_public = mark_public
         self._hide_param = hide_param
         self._marks: dict[tuple[str, str], SchemaMarks] = {}
         self._prestarter = prestarter or Prestarter(settings)
@@ -308,6 +310,7 @@ class PluginPool:
                     group=self._group,
                     trace=self._trace,
                     hide=self._hide,
+                    mark_public=self._mark_public,
                     started=self._prestarter.claim(self._target, plugin),
                 ),
                 info,

@@ -44,7 +44,7 @@ class LaterVersionError(PluginError):
 class Response(msgspec.Struct, frozen=True, kw_only=True):
     """What every result has. A non-empty ``error`` is the module's failure.
 
-    The untyped members belong to :data:`RESULTS`, and the last three to :data:`OUTCOMES`. Without
+    The untyped members belong to :data:`RESULTS`, and the last five to :data:`OUTCOMES`. Without
     their extension they are unknown, and may be anything.
     """
 
@@ -58,6 +58,8 @@ class Response(msgspec.Struct, frozen=True, kw_only=True):
     changed: object = None
     cannot_predict: object = None
     skipped: object = None
+    stopped_early: object = None
+    files_read: object = None
 
 
 class CheckResponse(Response, frozen=True):
@@ -133,6 +135,7 @@ class Handshake(msgspec.Struct, frozen=True, kw_only=True):
     undeclared_schemas: dict[str, dict[str, object]] = {}  # by member name; they only mask
     schema_warning: str = ""  # why the schemas that it sent validate nothing
     applies_together: bool = False  # it wants no recheck batches, since its own may be atomic
+    becomes_on_demand: bool = False  # its tasks may work although sudo refuses preflight
 
     def has(self, capability: str) -> bool:
         """Return whether both sides listed the capability."""
@@ -204,6 +207,7 @@ def read_handshake(
         undeclared_schemas=undeclared_schemas(response),
         schema_warning=schema_warning(response) if PARAMS_SCHEMA in capabilities else "",
         applies_together=response.get("applies_together") is True,
+        becomes_on_demand=response.get("becomes_on_demand") is True,
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Collection
 from contextlib import suppress
-from typing import cast
+from typing import Annotated, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -19,7 +19,7 @@ from preflight.plugins.protocol import Response, TaskProgressParams
 from preflight.warnings import Warn
 
 MAX_DATA_BYTES = 1024 * 1024
-OUTCOME_MEMBERS = ("changed", "cannot_predict", "skipped")
+OUTCOME_MEMBERS = ("changed", "cannot_predict", "skipped", "stopped_early", "files_read")
 _MAX_DEPTH = 32
 _MAX_WARNINGS = 20
 _MAX_WARNING_CHARS = 1000
@@ -42,6 +42,8 @@ class Outcome(msgspec.Struct, frozen=True):
     changed: bool | None = None
     cannot_predict: bool | None = None
     skipped: bool | None = None
+    stopped_early: bool | None = None
+    files_read: dict[Annotated[str, msgspec.Meta(pattern=r"^[^\x00]+$")], float] | None = None
 
 
 def read_outcome(response: Response) -> Outcome:
@@ -86,6 +88,8 @@ def accept(response: Response, plugin: str, ctx: TaskContext, active: Collection
         ctx.warn(Warn.FROM_PLUGIN.saying(warning))
     # Like a command's output, this stays as it is: the bus masks whatever a task shows of it.
     ctx.on_result(ctx.item_index, response.error or response.message, details.data)
+    if ctx.coverage is not None:
+        ctx.coverage.add(outcome.files_read or {}, stopped_early=outcome.stopped_early is True)
     return replace(outcome, needs_restart=details.needs_restart)
 
 

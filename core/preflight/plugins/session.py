@@ -32,6 +32,7 @@ from preflight.plugins.extensions import (
     OUTCOMES,
     PARAMS_SCHEMA,
     RUN_DATA,
+    VALIDATE,
 )
 from preflight.plugins.failures import crash_error, response_error
 from preflight.plugins.handshake import OnHandshake, perform_handshake
@@ -72,7 +73,8 @@ class Session:
         """Raise unless the call can have the task's ``become``.
 
         The first elevation happens here, so that its failure keeps its reason, and no plugin can
-        mistake it for the state of the target.
+        mistake it for the state of the target. A plugin with ``becomes_on_demand`` may not
+        need any elevation.
         """
         if ctx.become is None or ctx.become in self._authorized:
             return
@@ -81,7 +83,8 @@ class Session:
         if ctx.target.info.runtime_kind == NO_SHELL:
             problem = f"a device has no account to become ({Reason.PLUGIN_BECOME})"
             raise PluginError(Reason.PLUGIN_BECOME, f"{problem}: set 'become: false' on this task")
-        if ctx.target.info.runtime_kind in ("posix-shell", "windows-powershell"):
+        has_shell = ctx.target.info.runtime_kind in ("posix-shell", "windows-powershell")
+        if has_shell and not self.handshake.becomes_on_demand:
             await ctx.exec("exit 0")
         self._authorized.add(ctx.become)
 
@@ -134,6 +137,8 @@ class Session:
         has_checks = method.startswith("check") or is_recheck
         if has_checks and ctx.apply_follows and self.handshake.has(OUTCOMES):
             params = b'{"apply_follows":true,%b' % params[1:]
+        if self.handshake.has(VALIDATE) and (allowed := _allowed_warnings(ctx)):
+            params = b'{"allowed":%b,%b' % (msgspec.json.encode(allowed), params[1:])
         if self._inventory is not None:
             params = b'{"inventory":%b,%b' % (msgspec.json.encode(self._inventory), params[1:])
         self._count_uses(method, ctx)
@@ -227,6 +232,12 @@ class Session:
             noise=(connection.warnings.noise + connection.ops.forwards.cause()).removeprefix("; "),
             stderr=connection.tail.excerpt_since_mark,
         )
+
+
+def _allowed_warnings(ctx: TaskContext) -> list[str]:
+    """Return the names of the warnings that the user has overruled for a task."""
+    levels = ctx.run.warning_gate.policy.levels
+    return sorted({*ctx.ignored_warnings, *(name for name in levels if levels[name] != "error")})
 
 
 def _warn_of_lost_data(ctx: TaskContext, index: int | None, text: str) -> None:

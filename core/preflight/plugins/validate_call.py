@@ -28,11 +28,15 @@ _MIN_ANSWER_S = 60.0
 
 
 class Finding(msgspec.Struct, frozen=True):
-    """A mistake in a task, or in a ``file`` on the controller that the task uses."""
+    """A mistake in a task, or in a ``file`` on the controller that the task uses.
+
+    ``name`` is that of a warning, by which the user can overrule the finding.
+    """
 
     message: str
     file: str = ""
     line: Annotated[int, msgspec.Meta(ge=0)] = 0
+    name: str = ""
 
 
 class ValidateResponse(msgspec.Struct, frozen=True, kw_only=True):

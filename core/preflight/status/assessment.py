@@ -83,6 +83,7 @@ from preflight.templating.template import render
 
 _RANKS = {cause: rank for rank, cause in enumerate(Cause)}
 _SHORT_HASH = 7
+_STOPPED_EARLY = "its last dry run stopped before the end, and an apply would run the rest"
 # These still matter when the target has a newer commit than this checkout.
 _TRUE_OF_ANY_COMMIT = (Cause.INVALID, Cause.NO_LOGIN, Cause.RESTART)
 # These only say that this checkout has not run today's task. A colleague may have.
@@ -390,6 +391,9 @@ def _excuse_expected(task: _Task, found: _Verdict) -> _Verdict:
     if entry is not None and entry.is_tolerated and task.inputs.spec.tolerates_failure:
         return settled._replace(ignored=found.uncertainty)
     if entry is not None and found.is_routine and entry.has_run:
+        if entry.stopped_early and entry.incomplete is None:
+            stopped = replace(_because(Cause.UNVERIFIED, entry), detail=_STOPPED_EARLY)
+            return settled._replace(uncertainty=stopped)
         return settled if entry.incomplete is None or entry.is_tolerated else found
     return settled if _follows_ignored_failure(task) else found
 
@@ -620,7 +624,9 @@ class _Assessor:
             today = await playbook.bases.to_compare(inputs, plan.host, basis)
             today = with_plugin(today, playbook.plugin_digests.get(inputs.spec.module, ""))
             if today == basis:
-                return _recorded_verdict(entry)
+                if await playbook.bases.of_files(inputs, entry.files_read) == entry.files_read:
+                    return _recorded_verdict(entry)
+                return _Verdict(entry.step, uncertainty=_because(Cause.SOURCES, entry))
             if task.attempt is not None:  # or else only other playbooks have run this task
                 outdated = outdated or _because(_what_changed(basis, today), entry)
         # No evidence matches. Records without a basis only tell which tasks were pending.

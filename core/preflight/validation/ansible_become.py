@@ -28,6 +28,8 @@ def lost_become(
     playbook: Playbook, project: Project, plans: Sequence[TargetPlan]
 ) -> list[NamedWarning]:
     """Warn once about each such variable that nothing replaces."""
+    if playbook.tasks and all(task.module == "ansible" for task in playbook.tasks):
+        return []  # Ansible reads these variables itself
     found: dict[str, NamedWarning] = {}
     for layer in project.variables.foreign:
         for name, locate in layer.locations.items():

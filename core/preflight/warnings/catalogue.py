@@ -25,8 +25,8 @@ class Warn(WarningName):
     **Fix:** Write the setting that the message shows. For `ansible_become`, set `become: true` or
     `become: false` in the playbook.
 
-    preflight only warns about other settings, such as `ansible_timeout`, and about a variable whose
-    host has the corresponding field.
+    preflight only warns about other settings, such as `ansible_timeout` or `ForwardAgent` in the
+    arguments for `ssh`, and about a variable whose host has the corresponding field.
 
     `-e` and `--secret-var` never change how preflight logs in. If you pass a different
     `ansible_host` or `ansible_port` with these flags, preflight refuses to run. Set a login
@@ -1303,6 +1303,50 @@ class Warn(WarningName):
 
     You also get this warning if a name contains a date, such as `[until 2027-03-14]`, but
     `slideshow` is off. The kiosk shows that file every day until you set `slideshow: true`.
+    """
+
+    ANSIBLE_ERRORS_FATAL = Declared("ansible_errors_fatal", Default.GUARD, Topic.PLUGINS)
+    """An Ansible play for several machines has `any_errors_fatal` or `max_fail_percentage`. The
+    plugin `ansible` runs each machine independently, so a failure would not stop the others.
+
+    **Fix:** Remove the keyword, and use [waves](../guides/waves.md), which halt at a failure. If
+    `ansible-playbook` still needs the keyword, add `ignore_warnings: [ansible_errors_fatal]` to
+    preflight's task.
+    """
+
+    ANSIBLE_PLAY_HOSTS = Declared("ansible_play_hosts", Default.GUARD, Topic.PLUGINS)
+    """An Ansible play for several machines reads `ansible_play_hosts`, `ansible_play_hosts_all`,
+    `ansible_play_batch` or `play_hosts`. Under the plugin `ansible`, these variables list only the
+    current machine, so every machine would be the first one.
+
+    **Fix:** Read the group instead, as in `groups['web'][0]`.
+    """
+
+    ANSIBLE_PLAY_ORDER = Declared("ansible_play_order", Default.GUARD, Topic.PLUGINS)
+    """An Ansible playbook has a play for some machines, and a later play for other machines. The
+    plugin `ansible` runs each machine independently, so the later play would not wait for the
+    earlier play, and would run even if that one fails.
+
+    **Fix:** Apply the playbook to one group after the other, as with `-t db` and then `-t web`. If
+    the groups are independent, add `ignore_warnings: [ansible_play_order]` to preflight's task.
+
+    Waves do not keep the order, because they skip machines that are off.
+    """
+
+    ANSIBLE_RUN_ONCE = Declared("ansible_run_once", Default.GUARD, Topic.PLUGINS)
+    """An Ansible task in a play for several machines has `run_once`. The plugin `ansible` runs each
+    machine independently, so the task would run on every machine.
+
+    **Fix:** Choose the machine with `when: inventory_hostname == 'NAME'`. If every machine may
+    repeat the task, add `ignore_warnings: [ansible_run_once]` to preflight's task.
+    """
+
+    ANSIBLE_SERIAL = Declared("ansible_serial", Default.GUARD, Topic.PLUGINS)
+    """An Ansible play for several machines has `serial` or `throttle`. The plugin `ansible` runs
+    each machine independently, so the keyword would not limit how many machines change at once.
+
+    **Fix:** Use [waves](../guides/waves.md), or `throttle` on preflight's task. Then remove the
+    keyword, or add `ignore_warnings: [ansible_serial]` to preflight's task.
     """
 
     FROM_PLUGIN = Declared("from_plugin", Default.WARN, Topic.PLUGINS)

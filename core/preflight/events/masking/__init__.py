@@ -74,6 +74,7 @@ class Secrets:
         self._prefix_ends: set[str] = set()  # the last four characters of each prefix
         self._multiline: set[str] = set()  # forms whose lines are masked separately
         self._lines: set[str] = set()  # those lines, and the other forms of such secrets
+        self._public: set[str] = set()
         for secret in secrets:
             self.add(secret)
 
@@ -105,6 +106,27 @@ class Secrets:
                 self._prefixes.update(prefixes)
                 self._prefix_ends.update(prefix[-MIN_SECRET_CHARS:] for prefix in prefixes)
             self._anchors.add(form, may_be_cut=form not in self._multiline)
+
+    def add_public(self, text: str) -> None:
+        """Stop masking within ``text``, which is known not to come from a secret.
+
+        The secret ``prod`` then leaves ``Set up production`` as it is. A secret that is the whole
+        text, or that reaches beyond the text, is still masked.
+        """
+        self._public.add(text)
+
+    def _outside_public(self, text: str, spans: _Spans) -> _Spans:
+        for public in self._public if spans else ():
+            start = text.find(public)
+            while start >= 0:
+                end = start + len(public)
+                spans = [
+                    (first, last)
+                    for first, last in spans
+                    if first < start or last > end or text[first:last].strip() == public.strip()
+                ]
+                start = text.find(public, end)
+        return spans
 
     def mask(self, text: str) -> str:
         """Return ``text`` with every secret masked."""
@@ -176,6 +198,7 @@ class Secrets:
         wrapped = self._wrapped_spans([unwrapped, *lines], ended)
         shift = len(before) - len(unwrapped)
         spans = _merge_spans(spans + [(first + shift, last + shift) for first, last in wrapped])
+        spans = self._outside_public(whole, spans)
         masked = [
             _mask_spans(whole, spans, start, start + len(text))
             for start, text in zip(starts, texts, strict=True)

@@ -65,6 +65,7 @@ _PROXY_COMMAND = lazy_pattern(r"ssh((?: -q| -W \[?%h\]?:%p| -p \d+| [^\s-]\S*)+)
 _PLATFORM = lazy_pattern(r"(windows|linux|darwin)/(amd64|arm64|x86_64|aarch64|armv6l|armv7l)")
 _LOOKUP = lazy_pattern(r"\{\{\s*(\w+)\s*\}\}")
 _MAX_LOOKUPS = 50
+_NO_AGENT = "preflight does not forward your SSH agent, so give the machine a key of its own"
 
 
 class UnreachableError(Exception):
@@ -129,6 +130,9 @@ class AnsibleLogin:
                 elif option.lower() in _ROUTE_OPTIONS:  # a direct connection may reach another host
                     reason = f"{option} in {_PREFIX}{name} is not supported: use ProxyJump"
                     raise UnreachableError(locate(reason))
+                elif option == "-A" or (option.lower() == "forwardagent" and value.lower() != "no"):
+                    problem = locate(f"{option} in {_PREFIX}{name} has no effect: {_NO_AGENT}")
+                    self.warnings.append(lost_setting(_PREFIX + name, problem.message).at(problem))
         username, _, address = str(self.fields.get("address", "")).rpartition("@")
         if username:  # ssh prefers the account from its options
             self.fields["address"] = address

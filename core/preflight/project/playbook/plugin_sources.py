@@ -117,6 +117,15 @@ class SourceLookup(NamedTuple):
             return found
         return fallback if is_typed or packed.exists(fallback) else found
 
+    def portable_name(self, path: Path, project: Path) -> str:
+        """Return a name for ``path`` that starts at the task's folder or at the home folder."""
+        candidates: list[str] = []
+        if path.is_relative_to(os.path.abspath(project)):
+            candidates += (Path(os.path.relpath(path, each)).as_posix() for each in self.folders)
+        elif path.is_relative_to(Path.home()):
+            candidates.append(f"~/{path.relative_to(Path.home()).as_posix()}")
+        return next((name for name in candidates if self.find(name) == path), str(path))
+
     def is_diverted(self, name: str) -> bool:
         """Return whether ``name`` is kept from a file of the project, such as the inventory."""
         return folders_for(name, self.folders) != self.folders

@@ -103,6 +103,13 @@ class BasisDigests:
             files={param: list(names) for param, names in files.items()},
         )
 
+    async def of_files(self, inputs: TaskInputs, names: Iterable[str]) -> dict[str, str]:
+        """Return the digest of each of the files that a plugin has reported with a result."""
+        digests = self._digests
+        return {
+            name: digests.of_value(await inputs.snapshot(name, digests.folders)) for name in names
+        }
+
     async def to_compare(self, inputs: TaskInputs, host: Host, recorded: Basis) -> Basis:
         """Return today's basis, in the form of the release that has ``recorded`` one."""
         today = await self.of(inputs, host, recorded.files)

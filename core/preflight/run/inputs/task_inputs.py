@@ -161,6 +161,11 @@ class TaskInputs:
             return SourceLookup(folders, self.module.start).find(name)
         return resolve_source(name, folders)
 
+    def portable_name(self, path: Path) -> str:
+        """Return a name by which :meth:`resolve` finds a plugin's file in any checkout."""
+        lookup = SourceLookup(self.spec.folders(self._playbook), self.module.start)
+        return lookup.portable_name(path, self.module.working_dir)
+
     def resolve_in_config(self, name: str) -> Path:
         """Return the path of a source that a plugin's config names."""
         return SourceLookup(playbook_folders(self._playbook), self.module.start).find(name)

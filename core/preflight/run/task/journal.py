@@ -76,14 +76,19 @@ class TaskJournal:
     async def compare_sources(self) -> None:
         """Mark the result if a source has changed since it was hashed for the basis."""
         inputs, report, bases = self._inputs, self._report, self._context.bases
-        if bases is None or report.basis is None or not (files := report.basis.files):
+        if bases is None or report.basis is None:
+            return
+        if report.coverage is not None:
+            report.files_read = await bases.of_files(inputs, report.coverage.paths())
+            report.sources_changed = await report.coverage.is_outdated()
+        if not (files := report.basis.files):
             return
         if written := await inputs.written_config():
             files = dict(files)
             for key in files.keys() & inputs.config_sources():
                 files[key] = [name for name in files[key] if name not in written]
             report.basis = await bases.of(inputs, self._context.host, files)
-        report.sources_changed = await inputs.source_watch.any_changed(chain(*files.values()))
+        report.sources_changed |= await inputs.source_watch.any_changed(chain(*files.values()))
 
     async def warn_of_written_config(self, ctx: TaskContext) -> None:
         """Warn once of each file in a plugin's config that was saved during the run.

@@ -86,6 +86,12 @@ class TaskReport:
         self.param_digests: dict[str, str] = {}
         self.basis: Basis | None = None
         self.sources_changed = False
+        self.coverage = None
+        if inputs.is_plugin:
+            from preflight.run.inputs.plugin_coverage import PluginCoverage  # most runs have none
+
+            self.coverage = PluginCoverage(inputs)
+        self.files_read: dict[str, str] = {}
         self._display_params: dict[str, str] = {}
         self.shows_params = True
         """False if nobody knows which params are secret, because their plugin does not start."""
@@ -304,6 +310,7 @@ class TaskReport:
         has_fingerprint = self._context.dry_run and (
             self._spec.for_each is not None or not has_no_work
         )
+        has_stopped_early = self.coverage is not None and self.coverage.stopped_early
         gate = self._context.run.warning_gate
         held_back = gate.held_back(self._context.target.name, self._spec.key)
         if held_back and status == "ok":
@@ -339,6 +346,8 @@ class TaskReport:
                 partly_applied=self.is_partly_applied,
                 changed_nothing=self.changed_nothing and not (has_succeeded or self._made_change),
                 cannot_predict=self._results.is_open,
+                stopped_early=self._context.dry_run and has_stopped_early,
+                files_read=self.files_read,
                 never_started=self._spec.for_each is None and bool(self.never_started),
                 lost_commands=sorted(self.lost_commands),
                 needs_restart=self.needs_restart,

@@ -149,6 +149,7 @@ class TaskSetup(msgspec.Struct, frozen=True, kw_only=True):
             render=None if items.is_loop else items.renderer_for_module(0),
             after_failure=not items.is_loop and self.journal.is_half_applied(0),
             on_result=self.results.record,
+            coverage=self.report.coverage,
             on_lost_command=self.report.lost_commands.add,
             on_sent=self.report.record_sent,
         )
