@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 import re
+import time
 from pathlib import Path
+from typing import Any
 
-from preflight_ansible import guards, refusals
+from preflight_ansible import guards, refusals, together
 from preflight_ansible.folders import private_folder, run_folder
 from preflight_ansible.job import Job
 from preflight_ansible.process import Exit, Reply, Request, run_ansible
 from preflight_ansible.remote import OPERATIONS, Remote
-from preflight_ansible.report import Failure, Report, Task, place_of
-from preflight_ansible.results import cause_of
+from preflight_ansible.report import Failure, Report, Task, place_of, written_parts
+from preflight_ansible.results import Result, cause_of
+from preflight_ansible.vault import password_pipes
 from preflight_sdk import Context, Handle
 
 _ERROR = re.compile(r"^(?:ERROR!|\[ERROR\]:) *", re.MULTILINE)
 _ERROR_PLACE = re.compile(r"^Origin: (.+?:\d+)|appears to be in '(.+?)': line (\d+)", re.MULTILINE)
 _MISSING_PYTHON = re.compile(r"interpreter|python[\d.]*: .*(not found|No such file)", re.IGNORECASE)
+_NO_VAULT_PASSWORD = re.compile(r"no vault secrets|vault password must be", re.IGNORECASE)
 _MAX_ERROR_LINES = 12
 
 
@@ -33,9 +37,14 @@ class Bridge:
         self._handle = handle
         self._remote = Remote(handle, job.become)
         self._module_cache = Path()
-        self._serial_play: Task | None = None
+        self._play = guards.Play(machines=len(job.target.selection))
+        self._masked: set[str] = set()
         self._step: guards.Step | None = None  # the step that the guards have allowed
         self.report = Report(handle.output, is_dry_run=job.is_dry_run)
+        self.files_read: dict[str, float] = {}
+        """When Ansible has last read each file or folder on the controller."""
+        self.action_result: Result | None = None
+        """What a single module has returned. The callback only sees a redacted copy."""
         self.warnings: list[str] = []
         self.may_have_acted = False
         self.error = ""
@@ -48,9 +57,13 @@ class Bridge:
         shared = run_folder(ctx.cache_dir, ctx.run.token)
         self._module_cache = shared.module_cache(job.cache_key())
         try:
-            with shared.slot(ctx, self._handle), private_folder() as private:
-                environment = job.environment(private, ctx.cache_dir)
-                ended = run_ansible(ctx, job.command(), environment, private, self._serve)
+            with (
+                password_pipes(job.settings, job.params.vault_password) as (for_vault, pipes),
+                shared.slot(ctx, self._handle),
+                private_folder() as private,
+            ):
+                environment = job.environment(private, ctx.cache_dir) | for_vault
+                ended = run_ansible(ctx, job.command(), environment, private, self._serve, pipes)
             if ended.code == 0:
                 self.report.forget_failures()  # as after `meta: clear_host_errors`
             elif self.report.failure is None:  # some errors of an include reach no callback
@@ -67,6 +80,8 @@ class Bridge:
             return f"{failure.task}: {refusals.NO_PYTHON}"
         if "sudo: a password is required" in cause and not self._job.become:
             return f"{failure.task}: {refusals.SUDO_PASSWORD}"
+        if _NO_VAULT_PASSWORD.search(cause):
+            return f"{failure.task}: {refusals.VAULT_PASSWORD}"
         return str(failure)
 
     def _serve(self, request: Request) -> Reply:
@@ -78,24 +93,36 @@ class Bridge:
                 return Reply(job.for_hooks(self._module_cache))
             case "mask":
                 for text in fields["texts"]:
-                    self._handle.mask(text)
+                    if text not in self._masked:
+                        self._masked.add(text)
+                        self._handle.mask(text)
+            case "plays":
+                self._judge_order(**fields)
             case "play":
-                play = Task(f"the play for {fields['hosts']}", place_of(fields["path"]))
-                self._refuse(guards.refusal_of_play(fields["hosts"], job.target.name), play)
-                self._serial_play = play if fields["serial"] else None
+                return self._start_play(**fields)
             case "prompt":
                 self._refuse(refusals.variable_prompt(fields["name"]), Task("vars_prompt"))
             case "task":
-                if self._serial_play:  # only now is it certain that the play is for this target
-                    self._refuse(refusals.SERIAL, self._serial_play)
+                for text in written_parts(fields.pop("written_name"), fields["path"]):
+                    self._handle.mark_public(text)
                 self._step = None
                 report.start(**fields)
             case "step":
                 self._allow(guards.Step(**fields))
-            case "step_skipped":
+            case "step_ended" if guards.needs_real_run(**fields):
                 report.mark_unpredictable()
+            case "action_result":
+                self.action_result = fields["result"]
+            case "item":
+                report.finish_item(**fields)
+            case "handler":
+                report.note_handler(**fields)
+            case "file_read":
+                self.files_read[fields["path"]] = time.time()
             case "result":
                 report.finish(**fields)
+            case "variable_read" if fields["reason"] == "play_hosts":
+                self._refuse_unless_allowed(together.refusal_of_play_hosts(fields["name"]))
             case "variable_read":
                 self._refuse(self._refusal_of_variable(**fields))
             case "other_variable_read":
@@ -110,6 +137,8 @@ class Bridge:
 
     def _allow(self, step: guards.Step) -> None:
         self._refuse(guards.refusal_of_step(step, self._job.target.name, self._job.login))
+        for refusal in guards.refusals_in_play(step, self._play):
+            self._refuse_unless_allowed(refusal)
         if self._job.is_dry_run and guards.would_write_in_dry_run(step):
             self.stopped_at = self.report.task
             raise _Stop
@@ -126,6 +155,29 @@ class Bridge:
             return refusals.secret_of_other_host(*name.rsplit(" ", 2))
         return refusals.variable_not_passed(name)
 
+    def _start_play(self, hosts: str, path: str, has_tasks: bool, values: dict[str, Any]) -> Reply:
+        culprit = Task(f"the play for {hosts}", place_of(path))
+        if has_tasks:
+            self._refuse(guards.refusal_of_play(hosts, self._job.target.name), culprit)
+        self._play = guards.Play(**values)
+        is_allowed = together.refusal_of_play_hosts("").name in self._ctx.allowed
+        is_right = is_allowed or self._play.machines <= 1
+        return Reply({"refused_variables": () if is_right else together.PLAY_HOSTS})
+
+    def _judge_order(self, plays: list[dict[str, Any]]) -> None:
+        members = [(play["hosts"], play["machines"]) for play in plays]
+        if found := together.refusal_of_order(members, self._job.target.members):
+            index, refusal = found
+            self._refuse_unless_allowed(refusal, Task(place_of(plays[index]["path"])))
+
+    def _refuse_unless_allowed(
+        self, refusal: together.Refusal, culprit: Task | None = None
+    ) -> None:
+        name, message = refusal
+        if name not in self._ctx.allowed:
+            advice = f". To allow this, add `ignore_warnings: [{name}]` to preflight's task"
+            self._refuse(message if f"[{name}]" in message else message + advice, culprit)
+
     def _refuse(self, reason: str, culprit: Task | None = None) -> None:
         """Stop Ansible if there is a reason. A failed task would not do: a role can ignore it."""
         if reason:
@@ -139,6 +191,8 @@ def _error_of(ended: Exit) -> str:
     text = _ERROR.split(ended.printed, maxsplit=1)[-1].strip()
     if not text:
         return f"ansible-playbook ended unexpectedly, with exit code {ended.code}"
+    if _NO_VAULT_PASSWORD.search(ended.printed):
+        return refusals.VAULT_PASSWORD
     lines = [line for line in text.splitlines() if line.strip()]
     if not _ERROR.search(ended.printed):  # a traceback ends with its cause
         return f"ansible-playbook failed: {lines[-1]}"

@@ -7,9 +7,12 @@ same refusals to what Ansible is really about to do.
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 
-from preflight_ansible import refusals
+from preflight_ansible import refusals, together
+
+SSH_PORT = 22
 
 # These change nothing on any machine, whatever their arguments.
 _READING_ACTIONS = frozenset(
@@ -18,8 +21,18 @@ _READING_ACTIONS = frozenset(
     | {"wait_for", "wait_for_connection"}
 )
 
-REPEATABLE_ACTIONS = ("assert", "debug", "fail")
-"""These may have ``run_once``, unless they register a result that all machines should share."""
+# In check mode, script and unarchive skip with these words if a real run would do nothing either.
+_ALREADY_DONE = re.compile(r"matching (creates|removes) option$|^skipped, since .* exists$")
+_NO_CHECK_MODE = re.compile(r"(support|not in) check mode|[Cc]heck mode .*not .*supported")
+
+
+@dataclass(frozen=True)
+class Play:
+    """The running play. ``machines`` counts its machines in the whole run."""
+
+    machines: int
+    serial: object = None
+    max_fail_percentage: object = None
 
 
 @dataclass(frozen=True)
@@ -32,7 +45,10 @@ class Step:
     delegate_to: str
     has_other_address: bool
     remote_user: str
+    port: int
     run_once: bool
+    throttle: int
+    any_errors_fatal: bool
     registers: bool
     is_async: bool
     check_mode: bool
@@ -57,8 +73,6 @@ def refusal_of_step(step: Step, target: str, login: str) -> str:
     """Return why a step must not run, or an empty string."""
     if step.host != target:  # the limit has also matched a group with the target's name
         return refusals.group_named_like_target(target)
-    if step.run_once and (step.registers or step.short_action not in REPEATABLE_ACTIONS):
-        return refusals.RUN_ONCE
     if step.short_action == "synchronize":
         return refusals.SYNCHRONIZE
     if step.short_action == "pause" and not {"seconds", "minutes"} & set(step.arguments):
@@ -75,7 +89,31 @@ def refusal_of_step(step: Step, target: str, login: str) -> str:
         return refusals.OTHER_ADDRESS
     if step.remote_user not in ("", login):
         return refusals.remote_user(step.remote_user, login)
+    if step.port not in (0, SSH_PORT):
+        return refusals.port(step.port)
     return ""
+
+
+def refusals_in_play(step: Step, play: Play) -> Iterator[together.Refusal]:
+    """Yield what a step would need the other machines of its play for."""
+    if step.short_action == "gather_facts":  # it runs even if tags leave out all other tasks
+        return
+    is_repeatable = step.short_action in together.REPEATABLE_ACTIONS and not step.registers
+    values = {
+        "serial": play.serial,
+        "max_fail_percentage": play.max_fail_percentage,
+        "any_errors_fatal": step.any_errors_fatal,
+        "throttle": step.throttle,
+        "run_once": step.run_once and not is_repeatable,
+    }
+    for keyword in together.KEYWORDS:
+        if refusal := together.refusal_of_keyword(keyword, values[keyword], play.machines):
+            yield refusal
+
+
+def needs_real_run(skipped: bool, message: str) -> bool:
+    """Return whether an action has left out its work only because of check mode."""
+    return bool(_NO_CHECK_MODE.search(message)) or (skipped and not _ALREADY_DONE.search(message))
 
 
 def refusal_of_play(hosts: str, target: str) -> str:

@@ -9,23 +9,20 @@ from collections.abc import Mapping
 from pathlib import Path
 
 IN_ANSIBLE = Path(__file__).parent / "in_ansible"
-REMOTE_TMP = "/var/tmp"
+SSH_NAMES = ("ssh", "smart", "paramiko", "paramiko_ssh")
+"""The connections that preflight's own replaces, with or without the name of a collection."""
 
 # Environment variables outrank ansible.cfg. Its paths, Vault settings and Jinja settings still
 # count, because they are not listed here.
 _SETTINGS = {
-    # Connections. Our plugin is named ssh, so that it also replaces `ansible_connection: ssh`.
-    "ANSIBLE_CONNECTION_PLUGINS": str(IN_ANSIBLE / "connection"),
-    "ANSIBLE_TRANSPORT": "ssh",
+    # Connections. Nobody can answer a prompt.
     "ANSIBLE_PIPELINING": "1",
     "ANSIBLE_KEEP_REMOTE_FILES": "0",
-    "ANSIBLE_REMOTE_TEMP": REMOTE_TMP,
-    "ANSIBLE_REMOTE_TMP": REMOTE_TMP,
     "ANSIBLE_ASK_PASS": "0",
     "ANSIBLE_BECOME_ASK_PASS": "0",
+    "ANSIBLE_ASK_VAULT_PASS": "0",
     # Strategy.
     "ANSIBLE_STRATEGY": "linear",
-    "ANSIBLE_FORCE_HANDLERS": "1",
     "ANSIBLE_ENABLE_TASK_DEBUGGER": "0",
     # Output. Logs and fact caches would store private values on the controller.
     "ANSIBLE_CALLBACK_PLUGINS": str(IN_ANSIBLE / "callback"),

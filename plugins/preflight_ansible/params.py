@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from preflight_sdk import InvalidParams
@@ -31,6 +31,18 @@ class Params:
         default_factory=dict[str, object],
         metadata={**_TEXT, "description": "variables for Ansible, which does not render them"},
     )
+    tags: list[str] | str = field(
+        default="",
+        metadata={**_TEXT, "description": "run only the Ansible tasks with one of these tags"},
+    )
+    skip_tags: list[str] | str = field(
+        default="",
+        metadata={**_TEXT, "description": "leave out the Ansible tasks with one of these tags"},
+    )
+    vault_password: str = field(
+        default="",
+        metadata={"format": "password", "description": "the password of Ansible Vault"},
+    )
     show_diff: bool = field(
         default=False,
         metadata={"description": "show the content of Ansible's diffs, which may be private"},
@@ -47,4 +59,12 @@ def load_params(args: Mapping[str, object]) -> Params:
         raise InvalidParams(f"{' and '.join(given)} exclude each other: write one task for each")
     if params.args and not params.module:
         raise InvalidParams(f"args belongs to module: pass variables to {given[0]} in vars")
+    if params.module and split_tags(params.tags):
+        raise InvalidParams("a single module has no tags, so it would never run: remove tags")
     return params
+
+
+def split_tags(value: Sequence[str] | str) -> list[str]:
+    """Return the names in a list of tags, or in a comma-separated string."""
+    text = value if isinstance(value, str) else ",".join(value)
+    return [name.strip() for name in text.split(",") if name.strip()]

@@ -9,6 +9,7 @@ from preflight_ansible import refusals
 from preflight_ansible.installation import AnsibleMissing, find_ansible_playbook
 from preflight_ansible.job import Job
 from preflight_ansible.params import Params, load_params
+from preflight_ansible.settings import read_settings
 from preflight_sdk import ApplyResult, CheckResult, Context, Handle, InvalidParams, ValidateResult
 
 if TYPE_CHECKING:
@@ -22,6 +23,7 @@ class Ansible:
     version = "1.0.0"
     params = Params
     supports_become = True
+    becomes_on_demand = True  # Ansible may have a password that preflight does not
     needs_inventory = True
     max_concurrency = 1
 
@@ -64,4 +66,12 @@ class Ansible:
         self._login = self._login or ctx.inventory.login
         if not self._login:
             self._login = handle.run_command("id -un", as_login=True, check=True).stdout.strip()
-        return Job(program, params, is_dry_run, ctx.inventory, self._login, ctx.become)
+        return Job(
+            program,
+            read_settings(ctx, program),
+            params,
+            is_dry_run,
+            ctx.inventory,
+            self._login,
+            ctx.become,
+        )

@@ -46,6 +46,7 @@ def run_ansible(
     environment: Mapping[str, str],
     folder: Path,
     serve: Callable[[Request], Reply],
+    pass_fds: Sequence[int],
 ) -> Exit:
     """Run Ansible until it exits. If ``serve`` raises, or after a cancel, kill it at once."""
     address = str(folder / "socket")
@@ -58,6 +59,7 @@ def run_ansible(
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
+            pass_fds=pass_fds,
         ) as process:
             try:
                 return _serve_until_exit(ctx, process, listener, serve)

@@ -8,18 +8,10 @@ from __future__ import annotations
 CONTROLLER_NAMES = frozenset({"localhost", "127.0.0.1", "::1"})
 """The host names that Ansible takes for the computer on which it runs."""
 
-_ONE_MACHINE = "preflight runs Ansible separately for each machine"
+ONE_MACHINE = "preflight runs Ansible separately for each machine"
 
-RUN_ONCE = (
-    f"run_once would run on every machine, because {_ONE_MACHINE}: remove it if the task may be "
-    "repeated, or replace it with `when: inventory_hostname == 'NAME'`"
-)
-SERIAL = (
-    f"serial would not limit anything, because {_ONE_MACHINE}: remove it, and write "
-    "`rollout: {waves: [1, 25%, rest]}` in preflight's playbook"
-)
 CONTROLLER_PLAY = (
-    f"a play for localhost would not run, because {_ONE_MACHINE}: move the play to a playbook of "
+    f"a play for localhost would not run, because {ONE_MACHINE}: move the play to a playbook of "
     "its own and run that with ansible-playbook, or move its tasks to a play for the machines and "
     "give them `delegate_to: localhost`"
 )
@@ -40,7 +32,7 @@ NOT_POSIX = (
     "and for devices"
 )
 ADD_HOST = (
-    f"no play would run on a machine from add_host, because {_ONE_MACHINE}: add the machine to "
+    f"no play would run on a machine from add_host, because {ONE_MACHINE}: add the machine to "
     "the inventory instead"
 )
 OTHER_ADDRESS = (
@@ -52,8 +44,12 @@ NO_PYTHON = (
     "`system_package: {packages: [python3]}`"
 )
 SUDO_PASSWORD = (
-    "sudo needs a password, which only preflight can give it: "
-    "add `become: true` to preflight's task"
+    "sudo needs a password: add `become: true` to preflight's task, or set "
+    "ansible_become_password for Ansible"
+)
+VAULT_PASSWORD = (
+    "Ansible has no Vault password, and nobody can type one: add `vault_password: secret:NAME` to "
+    "the task's params, or set vault_password_file in ansible.cfg"
 )
 
 
@@ -78,7 +74,7 @@ def group_named_like_target(target: str) -> str:
 def delegation(host: str) -> str:
     """Return the message for a task that is delegated to another machine."""
     return (
-        f"delegate_to {host} cannot reach that machine, because {_ONE_MACHINE}: move the task to a "
+        f"delegate_to {host} cannot reach that machine, because {ONE_MACHINE}: move the task to a "
         f"play or a preflight playbook for {host}; only `delegate_to: localhost` works"
     )
 
@@ -86,15 +82,32 @@ def delegation(host: str) -> str:
 def remote_user(user: str, login: str) -> str:
     """Return the message for a ``remote_user`` other than the login of the machine."""
     return (
-        f"remote_user is {user}, but preflight logs in as {login}: remove remote_user, and write "
-        f"`become: true` and `become_user: {user}` instead, or make {user} the inventory's login"
+        f"remote_user is {user}, but preflight logs in as {login}: make {user} the login in the "
+        f"inventory, with `ansible_user` or `username`, or replace remote_user with `become: true` "
+        f"and `become_user: {user}`"
     )
+
+
+def port(number: object) -> str:
+    """Return the message for a ``port`` or ``remote_port`` that the inventory does not have."""
+    return (
+        f"Ansible would connect to port {number}, but preflight takes the port from the inventory: "
+        f"set `ansible_port` or `port` to {number} there"
+    )
+
+
+def ssh_option_lost(option: str) -> str:
+    """Return the message for an option in the ``ssh_args`` of ``ansible.cfg``."""
+    fix = "set it in the inventory or in ~/.ssh/config"
+    if option.lower() in ("-a", "forwardagent"):
+        fix = "your SSH agent is not forwarded, so give the machine a key of its own"
+    return f"{option} in Ansible's settings has no effect on preflight's connection: {fix}"
 
 
 def facts_of_other_host(fact: str) -> str:
     """Return the message for a template that reads a fact of another machine from ``hostvars``."""
     return (
-        f"the fact {fact} of another machine is unknown, because {_ONE_MACHINE}: set the value in "
+        f"the fact {fact} of another machine is unknown, because {ONE_MACHINE}: set the value in "
         "the inventory and read that variable, such as `hostvars[NAME].ansible_host`"
     )
 

@@ -26,12 +26,18 @@ def parts_of(result: Result) -> list[Result]:
     return result.get("items") or [result]
 
 
+def label_of(item: Result) -> str:
+    """Return what Ansible calls an item of a loop."""
+    return "(hidden by no_log)" if "censored" in item else _as_text(item.get("label"))
+
+
 def cause_of(result: Result) -> str:
     """Return the cause of a failure in the first line, and details in the others."""
     if "censored" in result:
         return _HIDDEN
-    if item := next((it for it in result.get("items", ()) if it.get("failed")), None):
-        return cause_of(item) if "censored" in item else f"item {item['label']}: {cause_of(item)}"
+    if failed := [item for item in result.get("items", ()) if item.get("failed")]:
+        first, *others = (f"item {label_of(item)}: {cause_of(item)}" for item in failed)
+        return "\n".join([first, *(cause.splitlines()[0] for cause in others[:_MAX_LINES])])
     if modules := result.get("failed_modules"):  # of gather_facts
         return cause_of(next(iter(modules.values())))
     message = _as_text(result.get("msg") or result.get("reason") or result.get("message") or "")

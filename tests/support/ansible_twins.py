@@ -116,14 +116,17 @@ class Twin:
             *(f"{path.relative_to(self.project)}: {path.read_text()}" for path in fetched),
         }
 
-    def run_plain_ansible(self, playbook: str) -> Run:
+    def run_plain_ansible(self, *flags: str) -> Run:
+        """Run ``museum.yml``."""
         # The name of a shared connection's socket must be short, so it is relative.
         ssh_options = (
             "-F /dev/null -o UserKnownHostsFile=/dev/null -o ControlMaster=auto "
             "-o ControlPersist=60 -o ControlPath=ssh-socket"
         )
         self.env.update(ANSIBLE_SSH_ARGS=ssh_options, ANSIBLE_HOST_KEY_CHECKING="0")
-        done = self._run(self._programs / "ansible-playbook", "-i", "hosts.ini", playbook)
+        done = self._run(
+            self._programs / "ansible-playbook", "-i", "hosts.ini", "museum.yml", *flags
+        )
         sections = re.findall(
             r"(?ms)^(?:TASK|RUNNING HANDLER) \[([^\n]*)\] \*+$(.*?)(?=^[A-Z ]+ \[|\Z)", done.stdout
         )
@@ -138,12 +141,15 @@ class Twin:
         self.write("preflight-vars/group_vars/all.yml", {"become_password": "secret:sudo"})
         self.write("site.yml", {"tasks": [{"become": True, "module": "ansible", "params": params}]})
 
+    def preflight(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return self._run(HEADLESS, *arguments)
+
     def run_preflight(self) -> Run:
-        done = self._run(HEADLESS, "apply", "site.yml", "--output", "json")
+        done = self.preflight("apply", "site.yml", "--output", "json")
         events = [json.loads(line) for line in done.stdout.split("\n") if line.startswith("{")]
         batches = (event["lines"] for event in events if event["type"] == "task_output")
         live_output = "\n".join(line["text"] for batch in batches for line in batch)
-        changed = re.findall(r"(?m)^TASK (.*)\n  changed$", live_output)
+        changed = re.findall(r"(?m)^TASK (.*)\n(?:  item .*\n)*  changed$", live_output)
         statuses = [event["status"] for event in events if event["type"] == "task_finished"]
         expected = "failed" if done.returncode else "changed" if changed else "ok"
         assert statuses == [expected], done.stdout

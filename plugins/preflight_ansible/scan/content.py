@@ -26,8 +26,8 @@ class Place(NamedTuple):
     file: str
     line: int
 
-    def finding(self, message: str) -> Finding:
-        return Finding(message, self.file, self.line)
+    def finding(self, message: str, name: str = "") -> Finding:
+        return Finding(message, self.file, self.line, name=name)
 
 
 class Map(dict[str, object]):

@@ -33,3 +33,22 @@ def is_selected(machine: Inventory, pattern: str) -> bool | None:
         and all(matches(term) for term in terms if term[0] == "&")
         and not any(matches(term) for term in terms if term[0] == "!")
     )
+
+
+class Selection:
+    """The machines of the whole run. Each host pattern is matched against them only once."""
+
+    def __init__(self, inventory: Inventory) -> None:
+        groups: dict[str, list[str]] = {name: [] for name in inventory.selection}
+        for group, members in inventory.members.items():
+            for name in groups.keys() & members:
+                groups[name].append(group)
+        self._machines = [Inventory(name=name, groups=each) for name, each in groups.items()]
+        self._matches: dict[str, list[str]] = {}
+
+    def matching(self, pattern: str) -> list[str]:
+        """Return the machines that a pattern is certain to match."""
+        if pattern not in self._matches:
+            matching = (each for each in self._machines if is_selected(each, pattern))
+            self._matches[pattern] = [each.name for each in matching]
+        return self._matches[pattern]

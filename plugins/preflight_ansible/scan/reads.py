@@ -29,6 +29,7 @@ class PlacedRead(NamedTuple):
     read: Read
     place: Place
     playbook_dir: Path
+    pattern: str  # the hosts of its play
 
 
 def certain_reads(walk: Walk) -> list[PlacedRead]:
@@ -36,7 +37,7 @@ def certain_reads(walk: Walk) -> list[PlacedRead]:
     first: dict[object, PlacedRead] = {}
     for step in walk.steps:
         for each in _reads_of_step(step):
-            first.setdefault((each.read._replace(line=0), each.playbook_dir), each)
+            first.setdefault((each.read._replace(line=0), each.playbook_dir, each.pattern), each)
     return list(first.values())
 
 
@@ -65,7 +66,7 @@ def _reads_of_text(text: str, place: Place, scope: Scope) -> Iterator[PlacedRead
         if read.kind == "file":
             yield from _reads_of_file(read.name, scope, ())
         else:
-            yield PlacedRead(read, place, scope.playbook_dir)
+            yield PlacedRead(read, place, scope.playbook_dir, scope.pattern)
 
 
 def _reads_of_file(name: str, scope: Scope, outer: tuple[Path, ...]) -> Iterator[PlacedRead]:
@@ -83,4 +84,4 @@ def _reads_of_file(name: str, scope: Scope, outer: tuple[Path, ...]) -> Iterator
             included = _reads_of_file(read.name, scope, (*outer, file))
             yield from (each for each in included if each.read.name not in re.findall(r"\w+", text))
         else:
-            yield PlacedRead(read, Place(str(file), read.line), scope.playbook_dir)
+            yield PlacedRead(read, Place(str(file), read.line), scope.playbook_dir, scope.pattern)

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from preflight_ansible.scan.content import literal
-from preflight_ansible.scan.search_paths import SearchPaths, config_files
 from preflight_ansible.scan.walk import Walk, action
+from preflight_ansible.settings import Settings, config_files
 
 # Ansible searches these folders next to a playbook.
 _NEXT_TO_PLAYBOOK = (
@@ -19,11 +19,11 @@ _SENDING_MODULES = ("copy", "template", "unarchive", "assemble", "script")
 
 
 def sources_of(
-    walk: Walk, paths: SearchPaths, folder: Path, inventory: Iterable[Path]
+    walk: Walk, settings: Settings, folder: Path, inventory: Iterable[Path]
 ) -> list[Path]:
     """Return those that exist, without any that is inside another. ``folder`` has our playbook."""
-    candidates = [*paths.roles, *paths.collections, *walk.roles, *walk.files, *_sent_files(walk)]
-    candidates += [*config_files(), *inventory]
+    candidates = [*map(Path, settings.roles + settings.collections), *walk.roles, *walk.files]
+    candidates += [*_sent_files(walk), *config_files(), *inventory]
     for playbook_dir in walk.playbook_dirs:
         candidates += (playbook_dir / name for name in _NEXT_TO_PLAYBOOK)
         candidates += playbook_dir.glob("*_plugins")

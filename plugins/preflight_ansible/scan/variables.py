@@ -1,7 +1,7 @@
 """Refuse a template that would get a wrong value on a machine.
 
 That is a variable which preflight sets and the task does not pass, the literal text
-``secret:NAME``, or a fact of another machine.
+``secret:NAME``, a fact of another machine, or the list of the play's machines.
 """
 
 from __future__ import annotations
@@ -10,8 +10,9 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from preflight_ansible import refusals
+from preflight_ansible import refusals, together
 from preflight_ansible.scan.content import Map, is_template
+from preflight_ansible.scan.hosts import Selection
 from preflight_ansible.scan.inventory import InventoryFiles
 from preflight_ansible.scan.reads import PlacedRead
 from preflight_ansible.scan.templates import reads_of
@@ -30,13 +31,18 @@ class VariableJudge:
     """The names in the task's ``vars``, or ``None`` if only the run knows them."""
     groups_of_others: Collection[str]
     """The groups that are known to have a member other than this machine."""
-    _judged: set[str] = field(default_factory=set[str])
+    selection: Selection
+    _judged: set[tuple[str, str]] = field(default_factory=set[tuple[str, str]])
 
     def judge(self, reads: Iterable[PlacedRead]) -> Iterator[Finding]:
         for placed in reads:
             read, place = placed.read, placed.place
-            if read.kind == "variable" and read.name not in self._judged:
-                self._judged.add(read.name)
+            if read.kind == "variable" and read.name in together.PLAY_HOSTS:
+                if len(self.selection.matching(placed.pattern)) > 1:
+                    refusal = together.refusal_of_play_hosts(read.name)
+                    yield place.finding(refusal.message, refusal.name)
+            elif read.kind == "variable" and (read.name, placed.pattern) not in self._judged:
+                self._judged.add((read.name, placed.pattern))
                 yield from self._judge_variable(placed)
             elif read.kind == "fact":
                 is_other_host = read.host not in ("", self.machine.name, *refusals.CONTROLLER_NAMES)

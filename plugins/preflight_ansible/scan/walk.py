@@ -1,8 +1,9 @@
 """Follow a task's playbook, roles or task file to the Ansible tasks that it may run.
 
-Everything that is found is either *certain* to be reached on the machine, or not. It is
-not certain behind a ``when``, in a ``rescue`` section, in a loop that may be empty, after a task
-that can end the play, or in a file whose name is a template. Only what is certain may be refused.
+Everything that is found is either *certain* to be reached on the machine, or not. It is not
+certain behind a ``when``, if the tags leave it out, in a ``rescue`` section, in a loop that may be
+empty, after a task that can end the play, or in a file whose name is a template. Only what is
+certain may be refused.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
 
+from preflight_ansible.params import split_tags
 from preflight_ansible.scan.content import (
     EXTENSIONS,
     Map,
@@ -30,10 +32,14 @@ from preflight_ansible.scan.content import (
     variable_files,
 )
 from preflight_ansible.scan.hosts import is_selected, pattern_of
-from preflight_ansible.scan.search_paths import SearchPaths
+from preflight_ansible.scan.tags import TagFilter
+from preflight_ansible.settings import Settings
 from preflight_sdk import Inventory
 
-INHERITED = ("run_once", "delegate_to", "remote_user", "connection")
+INHERITED = (
+    *("delegate_to", "remote_user", "port", "connection"),
+    *("run_once", "throttle", "any_errors_fatal"),
+)
 """The keywords of interest that a task takes from the plays, roles and blocks around it."""
 
 _TEMPLATE = re.compile(r"\{\{.*?\}\}")
@@ -50,12 +56,17 @@ class Scope:
     collections: tuple[str, ...] = ()
     setters: dict[str, Map] = field(default_factory=dict[str, Map])  # of the INHERITED keywords
     files: tuple[Path, ...] = ()  # the chain of includes, to end a recursion
+    tags: frozenset[str] = frozenset()
+    is_left_out: bool = False  # by tags
+    pattern: str = ""  # the hosts of the play
 
     def only_if(self, is_certain: bool) -> Scope:
         return replace(self, is_certain=self.is_certain and is_certain)
 
     def inheriting(self, entry: Map) -> Scope:
-        return replace(self, setters=self.setters | {k: entry for k in INHERITED if k in entry})
+        setters = self.setters | {key: entry for key in INHERITED if key in entry}
+        tags = split_tags([*map(str, as_list(entry.get("tags")))])
+        return replace(self, setters=setters, tags=self.tags.union(tags))
 
 
 class Step(NamedTuple):
@@ -91,8 +102,9 @@ def _arguments(task: Map, key: str) -> Map:
 class Walk:
     """Collects what a task reaches. Call one of the public methods, and then read the lists."""
 
-    def __init__(self, paths: SearchPaths, machine: Inventory) -> None:
+    def __init__(self, settings: Settings, tags: TagFilter, machine: Inventory) -> None:
         self.plays: list[Map] = []  # also those that are for other machines
+        self.plays_with_tasks: list[Map] = []  # that the tags select
         self.selections: dict[str, bool | None] = {}  # all that depends on the machine
         self.steps: list[Step] = []
         self.playbook_dirs: set[Path] = set()
@@ -104,7 +116,8 @@ class Walk:
         self.has_unknown_variables = False  # whether a file that was not found may set more
         self.added_hosts: list[tuple[str, Place]] = []
         self.missing_roles: list[tuple[str, Place]] = []
-        self._paths = paths
+        self._settings = settings
+        self._tags = tags
         self._machine = machine
         self._seen: set[object] = set()
         self._handlers: list[tuple[object, Scope]] = []
@@ -139,6 +152,7 @@ class Walk:
         self.selections[pattern] = is_for_machine = is_selected(self._machine, pattern)
         # A play for other machines is followed too, because group_by can add this one to a group.
         scope = self._enter(play, scope.only_if(is_for_machine is True)).inheriting(play)
+        scope = replace(scope, pattern=pattern)
         self.playbook_dirs.add(scope.playbook_dir)
         self.variables += maps_in(play.get("vars"))
         for name in as_list(play.get("vars_files")):
@@ -149,11 +163,15 @@ class Walk:
 
         self._handlers = [(play.get("handlers"), scope)]
         self._notified = set()
+        self._seen.clear()  # each play needs its own steps
+        first_step = len(self.steps)
         self._task_list(play.get("pre_tasks"), scope)
         for entry in as_list(play.get("roles")):
             self._listed_role(entry, play.place("roles"), scope)
         self._task_list(play.get("tasks"), scope)
         self._task_list(play.get("post_tasks"), scope)
+        if any(step.is_task and not step.scope.is_left_out for step in self.steps[first_step:]):
+            self.plays_with_tasks.append(play)
         for handlers, outer in self._handlers:  # a handler can add more
             for handler in maps_in(handlers):
                 names = map(literal, [handler.get("name"), *as_list(handler.get("listen"))])
@@ -161,7 +179,7 @@ class Walk:
 
     def task_file(self, file: Path, scope: Scope) -> None:
         setters = tuple(setter.place() for setter in scope.setters.values())
-        visit = (file, scope.is_certain, setters)
+        visit = (file, scope.is_certain, setters, scope.tags, scope.is_left_out)
         if file in scope.files or visit in self._seen:
             return
         self._seen.add(visit)
@@ -173,7 +191,8 @@ class Walk:
         scope = _after_conditions(entry, outer)
         collections = map(literal, as_list(entry.get("collections")))
         scope = replace(scope, collections=(*filter(None, collections), *scope.collections))
-        self.steps.append(Step(entry, scope, outer))
+        # Its condition is read only for the tasks in it, which the tags may all leave out.
+        self.steps.append(Step(entry, scope, outer.only_if(not any(self._tags))))
         if "hosts" not in entry:
             self._note_local_names(entry)
         return scope
@@ -209,13 +228,18 @@ class Walk:
 
     def _include_scope(self, task: Map, key: str, arguments: Map, outer: Scope) -> Scope:
         """An import passes its keywords on to its tasks, and an include only those in ``apply``."""
-        scope = self._enter(task, outer)
         if "import_" in key:
-            return scope.inheriting(task)
+            return self._enter(task, outer).inheriting(task)
+        scope = self._enter(task, self._after_tags(task, outer))
         applied = as_map(arguments.get("apply"))
         return _after_conditions(applied, scope).inheriting(applied)
 
+    def _after_tags(self, task: Map, outer: Scope) -> Scope:
+        is_selected = self._tags.selects(outer.inheriting(task).tags)
+        return outer if is_selected else replace(outer, is_certain=False, is_left_out=True)
+
     def _module_task(self, task: Map, outer: Scope) -> None:
+        outer = self._after_tags(task, outer)
         scope = _after_conditions(task, outer).inheriting(task)
         self.steps.append(Step(task, scope, outer, is_task=True))
         self._note_local_names(task)
@@ -283,10 +307,11 @@ class Walk:
         in_collections = [
             Path(folder, "ansible_collections", *parts[:2], "roles", *parts[2:])
             for parts in (each.split(".") for each in qualified if "/" not in each)
-            for folder in (scope.playbook_dir / "collections", *self._paths.collections)
+            for folder in (scope.playbook_dir / "collections", *self._settings.collections)
         ]
         siblings = [scope.role.parent] if scope.role else []
-        folders = [scope.playbook_dir / "roles", *self._paths.roles, *siblings, scope.playbook_dir]
+        roles_path = map(Path, self._settings.roles)
+        folders = [scope.playbook_dir / "roles", *roles_path, *siblings, scope.playbook_dir]
         if scope.role and "ansible_collections" in scope.role.parts:
             folders = [*siblings, *folders]
         candidates = [*in_collections, *(folder / name for folder in (*folders, Path.cwd()))]

@@ -1,7 +1,6 @@
 """A cancel of the plugin ``ansible`` leaves nothing behind, and its processes are limited."""
 
 import signal
-from pathlib import Path
 
 from tests.support.ansible_site import FIRST_TASK_S
 from tests.support.processes import sleepers, unique_duration
@@ -9,8 +8,7 @@ from tests.support.waiting import wait_until
 
 
 def remote_folders(site):
-    folders = Path("/var/tmp").glob("ansible-tmp-*")
-    return [folder for folder in folders if any(folder.glob(f"{site.there.name}*"))]
+    return list(site.there.glob("remote/ansible-tmp-*"))
 
 
 def cancel(site, run):
@@ -29,6 +27,7 @@ def cancel(site, run):
 def test_a_cancel_stops_the_remote_command_and_removes_its_temporary_folder(site):
     duration = unique_duration()
     site.write(f"roles/web/files/{site.there.name}.sh", f"#!/bin/sh\nsleep {duration}\n")
+    site.write("ansible.cfg", "[defaults]\nremote_tmp = THERE/remote\n")
     site.role({"script": f"{site.there.name}.sh"})
     with site.start() as run:
         wait_until(lambda: sleepers(duration), timeout_s=FIRST_TASK_S)

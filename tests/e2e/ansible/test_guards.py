@@ -14,9 +14,6 @@ class Connection(local.Connection):
 """
 REFUSED = {
     "delegate_to": ({**ACT, "delegate_to": "cms"}, refusals.delegation("cms")),
-    "run_once": ({**ACT, "run_once": True}, refusals.RUN_ONCE),
-    "local run_once": ({**ACT, "run_once": True, "delegate_to": "localhost"}, refusals.RUN_ONCE),
-    "shared result": ({"debug": {}, "run_once": True, "register": "pin"}, refusals.RUN_ONCE),
     "remote_user": ({**ACT, "remote_user": "plain"}, refusals.remote_user("plain", "free")),
     "ansible_host": ({**ACT, "vars": {"ansible_host": "localhost"}}, refusals.OTHER_ADDRESS),
     "connection": ({**ACT, "connection": "other"}, refusals.other_connection("other")),

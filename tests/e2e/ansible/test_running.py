@@ -23,7 +23,7 @@ def test_a_role_runs_once_and_triggers_on_change_only_when_it_changes(site):
     assert not list(site.temporary.glob("preflight-ansible*"))
 
 
-def test_a_failure_names_the_task_its_place_and_the_cause_and_handlers_still_run(site):
+def test_a_failure_names_the_task_its_place_and_the_cause_and_the_handlers_that_did_not_run(site):
     site.write("roles/web/handlers/main.yml", [{"name": "Reload", "raw": "echo > THERE/reloaded"}])
     rescued = {"block": [{"fail": {"msg": "expected"}}], "rescue": [{"debug": {"msg": "rescued"}}]}
     site.role(
@@ -39,7 +39,9 @@ def test_a_failure_names_the_task_its_place_and_the_cause_and_handlers_still_run
 
     expected = f"web : Test the site (roles/web/tasks/main.yml:{line}): no such site (exit code 3)"
     assert task["error"].splitlines()[0] == expected
-    assert site.made() == {"reloaded": "\n"}
+    assert "These notified handlers did not run: " in task["error"]
+    assert "Reload. A later apply" in task["error"]
+    assert site.made() == {}
     assert "  rescued" in site.lines()
 
 

@@ -30,11 +30,11 @@ def use_roles(twins, *roles):
     ours.set_up_preflight({"roles": list(roles)})
 
 
-def apply_to_both(twins, *, fails=False):
+def apply_to_both(twins, *flags, fails=False):
     """Run both tools, assert that they agree, and return what preflight has reported."""
     plain, ours = twins
     with ThreadPoolExecutor() as pool:
-        running = pool.submit(plain.run_plain_ansible, "museum.yml")
+        running = pool.submit(plain.run_plain_ansible, *flags)
         our_run, plain_run = ours.run_preflight(), running.result()
     assert plain_run.has_failed == fails, plain_run.output
     assert our_run.has_failed == fails, our_run.output

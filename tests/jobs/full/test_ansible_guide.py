@@ -16,7 +16,8 @@ EXISTING_PROJECT = {
     "hosts.ini": "[web]\nlobby ansible_port=2201\ncafe ansible_port=2202\n"
     "[web:vars]\nansible_host=127.0.0.1\nansible_user=deploy\n",
     "group_vars/web.yml": "greeting: Welcome\n",
-    "site.yml": "- {hosts: web, become: true, gather_facts: false, roles: [website]}\n",
+    "site.yml": "- {hosts: web, become: true, gather_facts: false, "
+    "roles: [{role: website, tags: website}]}\n",
     "roles/website/tasks/main.yml": "- template: {src: page, dest: /srv/index.html, mode: '644'}\n",
     "roles/website/templates/page": "{{ greeting }} to the {{ inventory_hostname }}\n",
 }

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 import preflight_hooks
+import preflight_plays
 from ansible.plugins.callback import CallbackBase
 from preflight_link import ask
 
@@ -23,22 +24,27 @@ class CallbackModule(CallbackBase):
     CALLBACK_NAME = "preflight"
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
-        hosts = play.hosts if isinstance(play.hosts, list) else [play.hosts]
-        ask("play", hosts=",".join(map(str, hosts)), path=play.get_path(), serial=bool(play.serial))
+        preflight_plays.report_start(play)
 
     def v2_playbook_on_vars_prompt(self, varname: str, *args: Any, **options: Any) -> None:
         ask("prompt", name=varname)
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool = False) -> None:
+        written = getattr(task, "_ds", None)
         ask(
             "task",
             name=task.get_name(),
+            written_name=str(written.get("name") or "") if isinstance(written, Mapping) else "",
             path=task.get_path(),
             action=task.action,
             depends_on_check_mode="ansible_check_mode" in str(task.when),
         )
 
+    def v2_playbook_on_notify(self, handler: Any, host: Any) -> None:
+        ask("handler", key=handler._uuid, name=handler.get_name())
+
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
+        ask("handler", key=task._uuid, name="")
         self.v2_playbook_on_task_start(task)
 
     def v2_runner_on_ok(self, result: Any) -> None:
@@ -53,30 +59,37 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._report("ignored" if _part(result, "task").ignore_unreachable else "failed", result)
 
+    def v2_runner_item_on_ok(self, result: Any) -> None:
+        self._report_item("ok", result)
+
+    def v2_runner_item_on_failed(self, result: Any) -> None:
+        self._report_item("failed", result)
+
+    def v2_runner_item_on_skipped(self, result: Any) -> None:
+        self._report_item("skipped", result)
+
     def v2_playbook_on_stats(self, stats: Any) -> None:
         ask("end", rescued=sum(stats.rescued.values()))
 
     def _report(self, status: str, result: Any) -> None:
-        action = _part(result, "task").action.rpartition(".")[2]
-        is_whole = action == "debug" or bool(preflight_hooks.job["module"])
-        members = self._members(_part(result, "result"), is_whole)
-        if root_cause := _root_cause(getattr(result, "exception", None)):
-            members["root_cause"] = root_cause
-        ask("result", status=status, result=members)
+        ask("result", status=status, result=_members(result))
 
-    def _members(self, result: Mapping[str, Any], is_whole: bool) -> dict[str, object]:
-        members = {
-            name: value
-            for name, value in result.items()
-            if name in _REPORTED or (is_whole and not name.startswith(("_ansible", "invocation")))
-        }
-        items = result.get("results")
-        if isinstance(items, list) and all(_is_item(item) for item in items):
-            members["items"] = [
-                {**self._members(item, is_whole), "label": self._get_item_label(item)}
-                for item in items
-            ]
-        return members
+    def _report_item(self, status: str, result: Any) -> None:
+        label = self._get_item_label(_part(result, "result"))
+        ask("item", status=status, result={**_members(result), "label": label})
+
+
+def _members(result: Any) -> dict[str, object]:
+    action = _part(result, "task").action.rpartition(".")[2]
+    is_whole = action == "debug" or bool(preflight_hooks.job["module"])
+    members = {
+        name: value
+        for name, value in _part(result, "result").items()
+        if name in _REPORTED or (is_whole and not name.startswith(("_ansible", "invocation")))
+    }
+    if root_cause := _root_cause(getattr(result, "exception", None)):
+        members["root_cause"] = root_cause
+    return members
 
 
 def _root_cause(exception: object) -> str:
@@ -85,11 +98,6 @@ def _root_cause(exception: object) -> str:
     while (chain := getattr(event, "chain", None)) and chain.follow:
         event = chain.event
     return getattr(event, "msg", "")
-
-
-def _is_item(value: object) -> bool:
-    """Tell the result of a loop item from a module's own ``results``, as those of dnf."""
-    return isinstance(value, Mapping) and ("ansible_loop_var" in value or "censored" in value)
 
 
 def _part(result: Any, name: str) -> Any:

@@ -26,14 +26,29 @@ options:
     default: true
 """
 
+# sudo and su read the password from the first line of the input, but only if they need it. The
+# command therefore drops all lines up to a mark. It has no dollar sign, which sudo -i would expand.
+_MARK = "PREFLIGHT-END-OF-PASSWORD"
+_SKIP_PASSWORD = (
+    f"""while read -r line && eval "`printf '[ "\\044line" != {_MARK} ]'`"; do :; done; """
+    f"echo {_MARK} >&2"
+)
+
+
+def _is_plain_sudo(plugin: Any) -> bool:
+    if plugin.name != "sudo" or plugin.get_option("become_exe") != "sudo":
+        return False
+    has_folder = plugin.has_option("sudo_chdir") and plugin.get_option("sudo_chdir")
+    return plugin.get_option("become_flags") == "-H -S -n" and not has_folder
+
 
 class Connection(ConnectionBase):
     transport = "ssh"
     has_pipelining = True
     is_preflight = True
 
-    _become_user = ""  # the account of the command that Ansible is building
-    _needs_switch = False  # whether that command has Ansible's own sudo or su
+    _switch: dict[str, object] | None = None  # the account of the command that Ansible is building
+    _password_lines = b""  # which that command reads before its own input
 
     def _connect(self) -> Connection:
         self._connected = True
@@ -46,36 +61,46 @@ class Connection(ConnectionBase):
         self._request("reconnect")
 
     def set_become_plugin(self, plugin: Any) -> None:
-        """Leave the switch of accounts to preflight if it can, because it has sudo's password."""
+        """Leave the switch of accounts to preflight if it can, because a cancel then works."""
         super().set_become_plugin(plugin)
         build = plugin.build_become_command
 
         def build_command(command: str, shell: Any) -> str:
-            self._become_user = plugin.get_option("become_user") or "root"
-            is_plain_sudo = (
-                plugin.name == "sudo" and plugin.get_option("become_flags") == "-H -S -n"
-            )
-            self._needs_switch = not (is_plain_sudo and preflight_hooks.job["has_sudo"])
-            if not self._needs_switch:
+            account = plugin.get_option("become_user") or "root"
+            password = str(plugin.get_option("become_pass") or "")
+            if password:
+                ask("mask", texts=[password])
+            if _is_plain_sudo(plugin) and preflight_hooks.job["has_sudo"]:
+                self._switch = {"account": account, "password": password}
                 return command
-            plugin.set_option("become_pass", None)  # nobody would answer the prompt
-            return build(command, shell)
+            if not password or plugin.name not in ("sudo", "su"):
+                plugin.set_option("become_pass", None)  # other programs read it from a terminal
+                self._switch = {"account": account, "switches_account": True}
+                return build(command, shell)
+
+            flags = plugin.get_option("become_flags") or ""
+            if plugin.name == "sudo" and "-S" not in flags.split():
+                plugin.set_option("become_flags", f"-S {flags}")
+            line = f"{password}\n".encode(errors="surrogateescape")
+            # Alone first, because sudo would take what follows a wrong one for more attempts.
+            test = build("true", shell)
+            self._request("try_password", line, command=test, account=account, method=plugin.name)
+            self._password_lines = line + f"{_MARK}\n".encode()
+            return build(f"{_SKIP_PASSWORD}; {command}", shell)
 
         plugin.build_become_command = build_command
 
     def exec_command(
         self, cmd: str, in_data: bytes | None = None, sudoable: bool = True
     ) -> tuple[int, bytes, bytes]:
-        account, self._become_user = self._become_user, ""
-        reply, output = self._request(
-            "command",
-            in_data or b"",
-            command=cmd,
-            account=account,
-            switches_account=bool(account) and self._needs_switch,
-        )
-        size = reply["stdout_size"]
-        return reply["exit_code"], output[:size], output[size:]
+        switch, self._switch = self._switch or {}, None
+        password_lines, self._password_lines = self._password_lines, b""
+        stdin = password_lines + (in_data or b"")
+        reply, output = self._request("command", stdin, command=cmd, **switch)
+        stdout, stderr = output[: reply["stdout_size"]], output[reply["stdout_size"] :]
+        if password_lines:  # the prompt comes before the mark
+            stderr = stderr.split(f"{_MARK}\n".encode(), 1)[-1]
+        return reply["exit_code"], stdout, stderr
 
     def put_file(self, in_path: str, out_path: str) -> None:
         self._request("upload", source=in_path, destination=out_path)

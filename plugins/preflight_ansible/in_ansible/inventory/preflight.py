@@ -49,6 +49,8 @@ def _add_hosts(inventory: Any, addresses: dict[str, str], target: str) -> None:
         inventory.add_host(name, group=group)
         if address:
             inventory.set_variable(name, "ansible_host", address)
+        if port := preflight_hooks.job["ports"].get(name):
+            inventory.set_variable(name, "ansible_port", port)
         if name in constants.LOCALHOST and name != target:  # it replaces Ansible's implicit host
             inventory.set_variable(name, "ansible_connection", "local")
             inventory.set_variable(name, "ansible_python_interpreter", sys.executable)

@@ -13,10 +13,12 @@ import os
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+import preflight_files
+import preflight_plays
 import preflight_variables
 import yaml
 from ansible import constants
-from ansible.errors import AnsibleActionSkip
+from ansible.executor.play_iterator import PlayIterator
 from ansible.parsing.vault import VaultLib
 from ansible.playbook import Playbook
 from ansible.playbook.role.include import RoleInclude
@@ -25,6 +27,7 @@ from ansible.plugins.loader import connection_loader
 from preflight_link import ask
 
 _MAX_MASKED_BYTES = 1 << 20
+_NOT_DATA = ("_ansible", "invocation", "warnings", "deprecations")
 
 job: dict[str, Any] = {}
 """What the plugin wants to run."""
@@ -39,6 +42,9 @@ def install() -> None:
     _wrap_playbook_loading()
     _wrap_actions()
     _wrap_vault()
+    _wrap_notifications()
+    _replace_ssh()
+    preflight_files.report_reads()
     _share_built_modules()
     _save_cpu_time()
 
@@ -57,6 +63,35 @@ def _save_cpu_time() -> None:
         return load_all(**options)
 
     connection_loader.all = load_usable
+
+
+def _replace_ssh() -> None:
+    """Load our connection for every name of SSH, such as ``ansible.builtin.ssh``."""
+    load = connection_loader.get_with_context
+
+    def load_ours(name: str, *args: Any, **options: Any) -> Any:
+        is_ssh = str(name).rpartition(".")[2] in job["ssh_names"]
+        return load("ssh" if is_ssh else name, *args, **options)
+
+    connection_loader.get_with_context = load_ours
+
+
+def _wrap_notifications() -> None:
+    """Report a ``notify`` at once. Since 2.15, a callback hears of it only when handlers run."""
+    if not hasattr(PlayIterator, "add_notification"):
+        return
+    add, clear = PlayIterator.add_notification, PlayIterator.clear_notification
+
+    def add_and_report(iterator: Any, host: str, notification: str) -> None:
+        ask("handler", key=notification, name=notification)
+        add(iterator, host, notification)
+
+    def clear_and_report(iterator: Any, host: str, notification: str) -> None:
+        ask("handler", key=notification, name="")
+        clear(iterator, host, notification)
+
+    PlayIterator.add_notification = add_and_report
+    PlayIterator.clear_notification = clear_and_report
 
 
 def _wrap_playbook_loading() -> None:
@@ -79,6 +114,7 @@ def _wrap_playbook_loading() -> None:
             )
             del loader.load_from_file
         preflight_variables.guard(job, variable_manager)
+        preflight_plays.report_order(job, playbook, variable_manager, loader)
         return playbook
 
     Playbook.load = staticmethod(load_job)
@@ -113,13 +149,15 @@ def _wrap_actions() -> None:
             running.append(action)
             try:
                 result = run(tmp, task_vars)
-            except AnsibleActionSkip:
-                ask("step_skipped")
+            except Exception as error:  # up to 2.24, an action may raise in order to skip
+                _report_end(getattr(error, "result", None))
                 raise
             finally:
                 running.clear()
-            if isinstance(result, Mapping) and result.get("skipped"):
-                ask("step_skipped")
+            _report_end(result)
+            if job["module"] and isinstance(result, Mapping):
+                names = [name for name in result if not name.startswith(_NOT_DATA)]
+                ask("action_result", result={name: result[name] for name in names})
             return result
 
         action.run = run_guarded
@@ -127,17 +165,29 @@ def _wrap_actions() -> None:
     ActionBase.__init__ = initialize_guarded
 
 
+def _report_end(result: object) -> None:
+    if isinstance(result, Mapping) and (result.get("skipped") or result.get("msg")):
+        ask("step_ended", skipped=bool(result.get("skipped")), message=str(result.get("msg", "")))
+
+
 def _describe_step(action: Any, task_vars: Mapping[str, Any]) -> dict[str, object]:
     task, connection = action._task, action._connection
     is_ours = getattr(connection, "is_preflight", False)
+    # A variable outranks a keyword, but one that preflight has added must not hide the keyword.
+    has_our_user = task_vars.get(preflight_variables.HAS_OUR_USER)
+    user = task.remote_user if has_our_user else action._play_context.remote_user
+    has_port = task_vars.get("ansible_port") or task_vars.get("ansible_ssh_port")
     return {
         "action": task.action,
         "host": task_vars.get("inventory_hostname"),
         "connection": "preflight" if is_ours else connection.transport,
         "delegate_to": task.delegate_to or "",
         "has_other_address": not task.delegate_to and preflight_variables.is_redirected(task_vars),
-        "remote_user": action._play_context.remote_user or "",
+        "remote_user": user or "",
+        "port": 0 if has_port else int(task.port or constants.DEFAULT_REMOTE_PORT or 0),
         "run_once": bool(task.run_once),
+        "throttle": task.throttle,
+        "any_errors_fatal": task.any_errors_fatal,
         "registers": bool(task.register),
         "is_async": bool(task.async_val),
         "check_mode": bool(task.check_mode),

@@ -11,6 +11,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+import preflight_plays
 from ansible import template
 from ansible.plugins.loader import lookup_loader
 from ansible.vars.hostvars import HostVarsVars
@@ -22,6 +23,8 @@ _trust = getattr(template, "trust_as_template", None)
 
 _SECRET = re.compile(r"secret:[\w./-]+")
 _LOGIN_SETTING = re.compile(r"ansible_(\w+_)?(pass|password|passphrase|private_key\w*)")
+
+HAS_OUR_USER = "preflight_has_set_ansible_user"
 
 _inventory_address: list[object] = []
 
@@ -72,9 +75,14 @@ def _guard_values(job: Mapping[str, Any], manager: Any, from_inventory: Mapping[
 
     def get_guarded_vars(*args: Any, **options: Any) -> Any:
         variables = get_vars(*args, **options)
-        if (host := variables.get("inventory_hostname")) != job["target"]:
+        host = variables.get("inventory_hostname")
+        if host in job["logins"] and not variables.keys() & {"ansible_user", "ansible_ssh_user"}:
+            variables.update(as_data({"ansible_user": job["logins"][host], HAS_OUR_USER: True}))
+        if host != job["target"]:
             _guard_secrets_of_other_host(variables, host)
             return variables
+        for name in variables.keys() & preflight_plays.refused_variables:
+            variables[name] = refusing("play_hosts", name)
         for name, replacement in replacements.items():
             if name not in variables or variables[name] != from_inventory.get(name):
                 continue  # the play, a role or the task's `vars` has its own value
@@ -121,7 +129,7 @@ def _guard_other_hosts(
         current = manager.get_vars(host=target, include_hostvars=False)
         if name == "ansible_facts":
             return bool(current.get(name))
-        return name in current and name not in from_inventory
+        return name in current and name not in from_inventory and name != "ansible_user"
 
     def report_read(variables: Any, name: Any) -> None:
         host = variables._vars.get("inventory_hostname")

@@ -34,13 +34,14 @@ def test_only_a_task_that_check_mode_skips_cannot_be_predicted(site):
         {"name": "Real only", "ping": {}, "when": "not ansible_check_mode"},
     )
     assert "only an apply can run web : Hidden, web : One item" in check(site)["message"]
-    assert site.lines()[1::2] == ["  skipped"] * 4 + ["  cannot predict"] * 4
+    results = [line for line in site.lines() if not line.startswith(("TASK ", "  item "))]
+    assert results == ["  skipped"] * 4 + ["  cannot predict"] * 4
 
 
 def test_a_failure_waits_only_after_a_predicted_change(site):
     read = {"name": "Read", "slurp": {"src": "THERE/page"}}
     site.role(WRITE, read)
-    assert "the rest waits for the earlier tasks: web : Read" in check(site)["message"]
+    assert "the dry run stops at web : Read" in check(site)["message"]
     site.role(read)
     assert check(site, code=1)["error"].startswith("web : Read (roles/web/tasks/main.yml:1): ")
 

@@ -20,10 +20,9 @@ def test_what_is_near_to_a_refusal_still_runs(site):
     ("play", "message"),
     [
         ({"hosts": "localhost"}, refusals.CONTROLLER_PLAY),
-        ({"hosts": "all", "serial": 1}, refusals.SERIAL),
         ({"hosts": "all", "vars_prompt": [{"name": "pin"}]}, refusals.variable_prompt("pin")),
     ],
-    ids=["localhost", "serial", "vars_prompt"],
+    ids=["localhost", "vars_prompt"],
 )
 def test_a_refused_play_runs_nothing(site, play, message):
     site.write("../hidden.yml", [{**play, "tasks": [ACT]}])

@@ -32,6 +32,8 @@ class Project:
         has_inventory = (self.folder / "hosts").exists()
         inventory = Inventory(
             **{"name": "lobby", "groups": ["web"], "login": "deploy", "variables": ["port"]}
+            | {"selection": ["lobby", "cafe", "store", "depot"]}
+            | {"members": {"web": ["lobby", "cafe"], "db": ["store", "depot"]}}
             | {"ansible_paths": [str(self.folder / "hosts")] if has_inventory else []}
             | machine,
             playbook_folder=str(self.folder),
@@ -83,8 +85,14 @@ REFUSED = {
     "add_host": ({MAIN: "- add_host: name=db"}, f"{MAIN}:1: no play would run"),
     "prompt": ({MAIN: "- pause: {prompt: Ready}"}, f"{MAIN}:1: nobody can answer"),
     "literal loop": ({MAIN: "- {pause: , loop: [a]}"}, f"{MAIN}:1: nobody can answer"),
-    "serial": ({"play.yml": "- hosts: db:w*\n  serial: 1"}, "play.yml:2: serial"),
-    "localhost": ({"play.yml": "- hosts: localhost"}, "play.yml:1: a play for localhost"),
+    "serial": (
+        {"play.yml": "- hosts: db:w*\n  serial: 1\n  tasks: [ping: ]"},
+        "play.yml:2: serial",
+    ),
+    "localhost": (
+        {"play.yml": "- hosts: localhost\n  tasks: [ping: ]"},
+        "play.yml:1: a play for localhost",
+    ),
     "vars_prompt": (
         {"play.yml": "- {hosts: all, vars_prompt: [name: pin]}"},
         "play.yml:1: nobody can answer the prompt for pin",

@@ -1,0 +1,2 @@
+inventory:
+  hosts_file: hosts.ini

@@ -1,0 +1,2 @@
+tasks:
+  - {name: Site, module: ansible, params: {playbook: play.yml}}
