@@ -133,7 +133,9 @@ def _selector(machines: set[str], groups: Mapping[str, Collection[str]]) -> str:
     for name, members in groups.items():
         if machines == set(members) and name != "ungrouped":
             return name
-    for name, other in permutations(groups, 2) if len(machines) > 1 else ():
+    if len(machines) == 1:
+        return min(machines)
+    for name, other in permutations(groups, 2):
         if machines == set(groups[name]).difference(groups[other]):
             return f"{name},!{other}"
     return ",".join(sorted(machines))

@@ -59,6 +59,9 @@ def test_every_warning_of_a_script_has_a_name():
 def test_every_name_is_in_use():
     in_python = set(re.findall(r"\bWarn\.(\w+)", "".join(PYTHON.values())))
     in_scripts = set(re.findall(r"\w+", "".join(SCRIPTS.values())))
+    # The plugin ansible cannot import the catalogue, so it has the names as strings.
+    plugin = (ROOT / "plugins/preflight_ansible/together.py").read_text("utf-8")
+    in_scripts.update(re.findall(r'"(\w+)"', plugin))
     assert [it for it in Warn if it.name not in in_python and it.value not in in_scripts] == []
 
 

@@ -386,7 +386,9 @@ class _LoopItem:
 
 async def _bind_files_read(ctx: TaskContext) -> None:
     """Let a review cover the files that the task's checks have read."""
-    for name, path in ctx.coverage.paths().items() if ctx.coverage else ():
+    if ctx.coverage is None:
+        return
+    for name, path in ctx.coverage.paths().items():
         await ctx.review.bind_source(ctx.item_index, name, path)
 
 

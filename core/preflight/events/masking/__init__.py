@@ -116,7 +116,7 @@ class Secrets:
         self._public.add(text)
 
     def _outside_public(self, text: str, spans: _Spans) -> _Spans:
-        for public in self._public if spans else ():
+        for public in self._public:
             start = text.find(public)
             while start >= 0:
                 end = start + len(public)
@@ -198,7 +198,8 @@ class Secrets:
         wrapped = self._wrapped_spans([unwrapped, *lines], ended)
         shift = len(before) - len(unwrapped)
         spans = _merge_spans(spans + [(first + shift, last + shift) for first, last in wrapped])
-        spans = self._outside_public(whole, spans)
+        if spans:
+            spans = self._outside_public(whole, spans)
         masked = [
             _mask_spans(whole, spans, start, start + len(text))
             for start, text in zip(starts, texts, strict=True)
