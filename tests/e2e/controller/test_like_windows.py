@@ -6,9 +6,7 @@ from pathlib import Path
 
 from tests.support.command import RunningCommand
 
-ROOT = Path(__file__).parents[4]
-
-
+ROOT = Path(__file__).parents[3]
 PLAYBOOK = """\
 tasks:
   - name: much
