@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from tests.e2e.debian13 import test_kiosk_hours as hours
+from tests.e2e.debian13.full import test_kiosk_hours as hours
 from tests.e2e.debian13.full.test_kiosk_folders import apps_on, wait_for_colour
 from tests.support import readme
 from tests.support.debian13 import TIMEOUT_S, Debian13

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from tests.support.fake_host import Frame
-from tests.wire.sdk.test_batch import Spawn, entries, results_by_index, send_batch
+from tests.wire.sdk.test_batch import entries, results_by_index, send_batch
 from tests.wire.sdk.test_extensions import spawn_with_extensions
+
+if TYPE_CHECKING:
+    from tests.wire.sdk.conftest import Spawn
 
 
 def test_check_batch_loops_over_check_and_own_args_win(spawn: Spawn) -> None:

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import pytest
 
 from tests.support.fake_host import X2
-from tests.wire.sdk.test_cancel import Spawn, assert_cancelled, start_call
+from tests.wire.sdk.test_cancel import assert_cancelled, start_call
+
+if TYPE_CHECKING:
+    from tests.wire.sdk.conftest import Spawn
 
 
 @pytest.mark.parametrize(

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import pytest
 
-from tests.wire.sdk.test_extensions import Spawn
 from tests.wire.sdk.test_handshake import error_of
+
+if TYPE_CHECKING:
+    from tests.wire.sdk.conftest import Spawn
 
 
 @pytest.mark.parametrize("method", ["check_batch", "apply_batch", "configure"])

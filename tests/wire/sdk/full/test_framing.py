@@ -5,13 +5,17 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
+from typing import TYPE_CHECKING
 
 import pytest
 
 from tests.support.fake_host import C2, I1
 from tests.support.waiting import TIMEOUT_S
-from tests.wire.sdk.test_framing import ECHO, R2, Spawn
+from tests.wire.sdk.test_framing import ECHO, R2
 from tests.wire.sdk.test_handshake import MARKER, error_of
+
+if TYPE_CHECKING:
+    from tests.wire.sdk.conftest import Spawn
 
 
 @pytest.mark.parametrize(

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from typing import TYPE_CHECKING
 
 import pytest
 
 from tests.support.fake_host import members
 from tests.support.waiting import TIMEOUT_S
-from tests.wire.sdk.test_handshake import MARKER, Spawn, initialize
+from tests.wire.sdk.test_handshake import MARKER, initialize
+
+if TYPE_CHECKING:
+    from tests.wire.sdk.conftest import Spawn
 
 
 @pytest.mark.parametrize(

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import json
+from typing import TYPE_CHECKING
 
 import pytest
 
 from tests.wire.sdk.test_handshake import error_of
-from tests.wire.sdk.test_ids import Spawn
+
+if TYPE_CHECKING:
+    from tests.wire.sdk.conftest import Spawn
 
 
 @pytest.mark.parametrize(

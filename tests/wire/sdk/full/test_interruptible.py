@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import pytest
 
 from tests.wire.sdk.test_cancel import assert_cancelled
-from tests.wire.sdk.test_interruptible import Spawn
+
+if TYPE_CHECKING:
+    from tests.wire.sdk.conftest import Spawn
 
 
 @pytest.mark.parametrize("where", ["before", "in another thread"])

@@ -6,6 +6,7 @@ import json
 import subprocess
 import sys
 import time
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
@@ -14,7 +15,6 @@ from tests.support.fake_host import I1
 from tests.support.processes import alive
 from tests.support.waiting import TIMEOUT_S, wait_until
 from tests.wire.sdk.conftest import PLUGINS
-from tests.wire.sdk.test_process import Path
 
 if TYPE_CHECKING:
     from tests.support.fake_host import FakeHost

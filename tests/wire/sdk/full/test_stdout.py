@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 import pytest
 
-from tests.wire.sdk.test_stdout import Spawn
+if TYPE_CHECKING:
+    from tests.wire.sdk.conftest import Spawn
 
 NOISE = {
     "print": "print('noise')",
