@@ -11,7 +11,7 @@ from preflight_ansible.params import Params, split_tags
 from preflight_ansible.settings import Settings
 from preflight_sdk import Inventory
 
-_FOR_HOOKS = ("playbook", "roles", "tasks", "module", "args", "vars")
+_FOR_HOOKS = ("playbook", "roles", "tasks", "module", "args")
 
 
 @dataclass(frozen=True)
@@ -79,6 +79,7 @@ class Job:
         ]
         return {
             **{name: value for name, value in vars(self.params).items() if name in _FOR_HOOKS},
+            "vars": {name: value for name, value in self.params.vars.items() if value is not None},
             "ssh_names": SSH_NAMES,
             "target": self.target.name,
             "address": self.target.address,

@@ -122,7 +122,8 @@ def literal_secret(variable: str, reference: str) -> str:
 
 def variable_not_passed(variable: str) -> str:
     """Return the message for a variable that preflight sets, and that Ansible does not get."""
-    return f"Ansible would not get the value of {variable} from preflight: {_pass_it(variable)}"
+    advice = _pass_it(variable, " | default(none)")  # a variable from -e is not set in every run
+    return f"Ansible would not get the value of {variable} from preflight: {advice}"
 
 
 def variable_of_other_host(name: str, host: str) -> str:
@@ -149,5 +150,5 @@ def missing_role(name: str) -> str:
     )
 
 
-def _pass_it(variable: str) -> str:
-    return f"add `vars: {{{variable}: '{{{{ {variable} }}}}'}}` to the task's params"
+def _pass_it(variable: str, filters: str = "") -> str:
+    return f"add `vars: {{{variable}: '{{{{ {variable}{filters} }}}}'}}` to the task's params"

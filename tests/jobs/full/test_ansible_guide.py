@@ -2,6 +2,8 @@
 
 import re
 import shlex
+import sys
+from pathlib import Path
 
 from tests.support.jobs import needs_sandbox, run_job
 from tests.support.pages import ROOT, files
@@ -15,12 +17,16 @@ EXISTING_PROJECT = {
     "hosts.ini": "[web]\nlobby ansible_port=2201\ncafe ansible_port=2202\n"
     "[web:vars]\nansible_host=127.0.0.1\nansible_user=deploy\n",
     "group_vars/web.yml": "greeting: Welcome\n",
+    "group_vars/all/vault.yml": "pin: 4711\n",
+    "vault-password": "open sesame\n",
+    "ansible.cfg": "[defaults]\nvault_password_file = vault-password\n",
     "site.yml": "- {hosts: web, become: true, gather_facts: false, "
     "roles: [{role: website, tags: website}]}\n",
     "roles/website/tasks/main.yml": "- template: {src: page, dest: /srv/index.html, mode: '644'}\n",
     "roles/website/templates/page": "{{ greeting }} to the {{ inventory_hostname }}\n",
 }
-BEFORE = """
+BEFORE = f"""
+{shlex.quote(str(Path(sys.executable).with_name("ansible-vault")))} encrypt group_vars/all/vault.yml
 machine lobby 2201
 machine cafe 2202
 on lobby busybox httpd -p 127.0.0.1:12201 -h /srv

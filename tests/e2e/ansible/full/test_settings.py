@@ -1,6 +1,9 @@
 """The settings and the version of the user's Ansible."""
 
+import re
+
 import pytest
+import yaml
 
 from preflight_ansible import refusals
 from tests.e2e.ansible.test_guards import ACT
@@ -58,3 +61,16 @@ def test_a_version_is_refused_before_any_change_unless_it_has_all(site, change, 
     site.write("site.yml", {"tasks": [first, {"module": "ansible", "params": {"roles": ["web"]}}]})
     assert message in site.run("apply", "site.yml", code=code)
     assert len(site.made()) == (0 if code else 2)
+
+
+def test_advice_for_a_variable_from_the_command_line_keeps_the_default_in_other_runs(site):
+    site.write("roles/web/defaults/main.yml", {"volume": 5})
+    task = {"raw": "echo {{ volume }} > THERE/volume"}
+    site.role(task)
+    refusal = site.run("apply", "site.yml", "-e", "volume=9", code=2)
+    site.role(task, **yaml.safe_load(re.search("add `(vars: .*)`", refusal)[1]))
+
+    site.run("apply", "site.yml", "-e", "volume=9")
+    assert site.made() == {"volume": "9\n"}
+    site.run("apply", "site.yml")
+    assert site.made() == {"volume": "5\n"}
