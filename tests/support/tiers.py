@@ -118,7 +118,8 @@ class _Selection:
         self._tiers = TIERS[: TIERS.index(highest) + 1] if highest else ()
 
     def pytest_report_header(self) -> str:
-        return f"tiers: {', '.join(self._tiers) or 'none'} (see --tier)"
+        named = ", and all tests of the named files" if self._named else ""
+        return f"tiers: {', '.join(self._tiers) or 'none'}{named} (see --tier)"
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         if self._commit:

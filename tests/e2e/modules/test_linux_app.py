@@ -165,3 +165,15 @@ def test_unusable_build_leaves_the_old_one_and_its_settings(exhibit):
     exhibit.wait_for_log("start ended with exit code 0")
     (exhibit.dest / "new").write_bytes(b"#!/bin/sh\r\n")
     assert "new has Windows line endings" in exhibit.control("start", "show")[1]
+
+
+def test_edit_stops_the_update_before_the_file_is_replaced(exhibit):
+    exhibit.build("1", scores=b"0")
+    exhibit.deploy()
+    running = exhibit.has_run("1")
+    (exhibit.dest / "scores").write_text("14")
+    assert "app_edits_saved" in exhibit.deploy(code=1)
+    assert ((exhibit.dest / "scores").read_text(), exhibit.running()) == ("14", [running])
+    exhibit.create({"preflight.yml": "warnings: {app_edits_saved: warn}"})
+    exhibit.deploy()
+    assert (exhibit.dest / "scores").read_text() == "0"

@@ -174,3 +174,10 @@ def test_sync_names_the_subfolder_that_it_cannot_write_to(tmp_path, file, comman
     give(pages, 0, NOBODY_ID, 0o775)
     os.chown(file.parent, -1, 0)  # so that only the machine knows the account's group
     assert preflight(tmp_path, command, *args).code == 0
+
+
+def test_download_gives_the_stated_group_the_rights_of_the_old_one(tmp_path, file, web):
+    give(file, NOBODY_ID, OWNER_ID, 0o640)
+    args = project(tmp_path, "download", file, params={"url": web.url, "group": NOBODY_ID})
+    assert preflight(tmp_path, "apply", *args).code == 0
+    assert (file.read_bytes() == FILM, access(file)) == (True, (NOBODY_ID, 0o640))

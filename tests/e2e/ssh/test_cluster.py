@@ -4,11 +4,19 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Generator
 from pathlib import Path
 
+import pyrage
 import pytest
 
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
+from preflight.engine.workers import exposure, messages
+from preflight.engine.workers.cluster import ClusterChannel
+from preflight.errors import ConfigError
+from preflight.request import Request
 from tests.support.command import RunningCommand
 from tests.support.dask_cluster import Cluster, cluster, cluster_skip_reason, tls_settings
 from tests.support.fleet import inventory, shell, write_project
@@ -57,3 +65,48 @@ def test_a_rollout_halts_on_what_a_worker_finds_in_the_soak(
         assert command.finish(within_s=TIMEOUT_S) == 1, command.stderr()
     assert command.wait_for("health_checked", phase="soak")["verdict"] == "unhealthy"
     assert [name for name in NAMES if (folder / name).exists()] == ["a"]
+
+
+async def test_worker_gets_only_its_own_secrets_and_none_over_tcp_to_another_computer(
+    servers: Servers, folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    key = pyrage.x25519.Identity.generate()
+    (tmp_path / "key").write_text(str(key))
+    for name in "ab":
+        (tmp_path / name).write_bytes(
+            pyrage.encrypt(f"token-of-{name}".encode(), [key.to_public()])
+        )
+    hosts = {name: {"vars": {"token": f"secret:{name}"}} for name in "ab"}
+    config = inventory(
+        servers.get(), NAMES[:3], **hosts, c={"vars": {"room": "attic", "x": "soup"}}
+    )
+    config["secrets"] = {"identity": "key", "entries": {name: {"file": name} for name in "ab"}}
+    script = "echo {{ token | default('none') }} {{ hostvars.c.room }}"
+    script += f" >{folder}/{{{{ target.name }}}}"
+    write_project(tmp_path, config, shell("Write", script))
+    sent: dict[ClusterChannel, bytes] = {}
+
+    def record(channel: ClusterChannel, data: bytes, send=ClusterChannel.send) -> None:
+        fields = repr(messages.decode_to_worker(data)).encode()  # without JSON's base64
+        sent[channel] = sent.get(channel, b"") + fields
+        send(channel, data)
+
+    async def apply(*targets: str, ignored: tuple[str, ...] = ()) -> int:
+        options = {"cluster": dask.address, "targets": targets, "ignored_warnings": ignored}
+        async with Engine(prepare(Request(playbook=tmp_path / "site.yml", **options))) as engine:
+            return await engine.run()
+
+    monkeypatch.setattr(ClusterChannel, "send", record)
+    monkeypatch.setattr(exposure, "_is_this_computer", lambda _host: False)
+    with cluster(tmp_path) as dask:
+        with pytest.raises(ConfigError, match=r"secrets of a, b unencrypted.*cluster_unencrypted"):
+            await apply("a", "b")
+        assert not any(b"token-of" in data for data in sent.values())
+        assert not (folder / "a").exists()
+
+        assert await apply("c") == 0
+        sent.clear()
+        assert await apply("a", "b", ignored=("cluster_unencrypted",)) == 0
+    assert (folder / "b").read_text() == "token-of-b attic\n"
+    found = (set(re.findall(rb"token-of-.|AGE-SECRET|soup", data)) for data in sent.values())
+    assert sorted(map(sorted, found)) == [[b"token-of-a"], [b"token-of-b"]]

@@ -3,6 +3,7 @@
 import getpass
 import json
 import os
+import shutil
 import subprocess
 from itertools import count
 
@@ -89,3 +90,26 @@ def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
     laptop.commit("three")
     laptop.apply("-t", "b", "--ignore-warning", "newer_commit")
     assert "Next, after updating this checkout" in office.apply(code=1)
+
+
+@pytest.mark.parametrize("has_git", [True, False])
+def test_a_retry_after_a_colleagues_run_needs_the_same_commit(team, has_git):
+    office, laptop, _ = team()
+    log = office.machines / "log"
+    handler = {"on_change": "Log", **sh("true")}
+    office.playbook(
+        sh("test -e mended"), {"name": "Log", **sh(f"pwd >>{log}")}, handler, targets=["a"]
+    )
+    office.git("commit", "-am", "Log")
+    laptop.git("pull")
+    if not has_git:
+        shutil.rmtree(laptop.folder / ".git")
+    laptop.apply(code=1)
+    for checkout in office, laptop:
+        checkout.write("mended", "")
+    office.apply()
+    output = laptop.run("retry", code=0 if has_git else 1)
+    assert ("--ignore-warning checkout_outdated" in output) != has_git
+    assert (str(laptop.folder) in log.read_text()) == has_git
+    laptop.apply()  # as the refusal advises
+    assert str(laptop.folder) in log.read_text()

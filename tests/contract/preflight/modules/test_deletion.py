@@ -119,3 +119,12 @@ async def test_file_that_leaves_the_source_during_the_upload_stays(bench, tmp_pa
     when_upload_starts(bench, (tmp_path / "src/a").unlink)
     await bench.apply("sync", src="src", dest=f"{tmp_path}/out", delete=True)
     assert read_tree(tmp_path / "out") == {"a": b"old", "b": b""}
+
+
+async def test_placeholder_with_the_litter_of_a_mac_warns_of_emptying(bench, tmp_path):
+    write_tree(tmp_path / "src", {".gitkeep": b"", "._.gitkeep": b"1", "._.DS_Store": b"1"})
+    dest = write_tree(tmp_path / "out", {"film": b"1"})
+    await bench.check("sync", src="src", dest=str(dest), delete=True)
+    assert "has only placeholders" in str(
+        bench.ctx.run.warning_gate.remaining_error(bench.target.name)
+    )

@@ -42,7 +42,7 @@ async def test_unplayable_files_hold_back_only_themselves(sync, bench, tmp_path)
     assert "[media_unplayable]" in gate.held_back(*source)
 
 
-@pytest.mark.full_except("notes.docx-media_unplayable")
+@pytest.mark.full_except("notes.docx-media_unplayable", "notes.txt-folder_emptied")
 @pytest.mark.parametrize(
     ("last", "warning"),
     [

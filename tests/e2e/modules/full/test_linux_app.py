@@ -886,18 +886,6 @@ def test_health_without_a_name_checks_the_apps_that_should_run(exhibit):
     assert (code, output.splitlines()[-1]) == (1, "unstarted has not been started")
 
 
-def test_edit_stops_the_update_before_the_file_is_replaced(exhibit):
-    exhibit.build("1", scores=b"0")
-    exhibit.deploy()
-    running = exhibit.has_run("1")
-    (exhibit.dest / "scores").write_text("14")
-    assert "app_edits_saved" in exhibit.deploy(code=1)
-    assert ((exhibit.dest / "scores").read_text(), exhibit.running()) == ("14", [running])
-    exhibit.create({"preflight.yml": "warnings: {app_edits_saved: warn}"})
-    exhibit.deploy()
-    assert (exhibit.dest / "scores").read_text() == "0"
-
-
 @pytest.mark.parametrize("release", ["5ddf4e9", "2554447"])
 def test_launcher_of_an_earlier_release_is_taken_over_by_one_apply(exhibit, release):
     exhibit.sign_out()

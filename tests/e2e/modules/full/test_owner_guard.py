@@ -19,7 +19,6 @@ from tests.e2e.modules.test_owner_guard import (
 from tests.e2e.modules.test_owner_guard import file as file
 from tests.e2e.modules.test_owner_guard import pytestmark as pytestmark
 from tests.support.command import preflight
-from tests.support.content import FILM
 from tests.support.content import web as web
 from tests.support.fleet import inventory
 from tests.support.ssh_fixtures import servers as servers
@@ -117,10 +116,3 @@ def test_group_gives_no_access_to_an_owner_who_is_not_in_it(tmp_path, file, writ
     give(file, DAEMON_ID, NOBODY_ID, 0o640)
     file.parent.chmod(0o775)
     expect_refused(preflight(tmp_path, "apply", *project(tmp_path, writer, file)), file, DAEMON_ID)
-
-
-def test_download_gives_the_stated_group_the_rights_of_the_old_one(tmp_path, file, web):
-    give(file, NOBODY_ID, OWNER_ID, 0o640)
-    args = project(tmp_path, "download", file, params={"url": web.url, "group": NOBODY_ID})
-    assert preflight(tmp_path, "apply", *args).code == 0
-    assert (file.read_bytes() == FILM, access(file)) == (True, (NOBODY_ID, 0o640))

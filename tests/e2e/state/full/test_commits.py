@@ -573,29 +573,6 @@ def test_a_bundle_does_not_undo_a_newer_commit(team):
     assert laptop.pages() == ["two", "two"]
 
 
-@pytest.mark.parametrize("has_git", [True, False])
-def test_a_retry_after_a_colleagues_run_needs_the_same_commit(team, has_git):
-    office, laptop, _ = team()
-    log = office.machines / "log"
-    handler = {"on_change": "Log", **sh("true")}
-    office.playbook(
-        sh("test -e mended"), {"name": "Log", **sh(f"pwd >>{log}")}, handler, targets=["a"]
-    )
-    office.git("commit", "-am", "Log")
-    laptop.git("pull")
-    if not has_git:
-        shutil.rmtree(laptop.folder / ".git")
-    laptop.apply(code=1)
-    for checkout in office, laptop:
-        checkout.write("mended", "")
-    office.apply()
-    output = laptop.run("retry", code=0 if has_git else 1)
-    assert ("--ignore-warning checkout_outdated" in output) != has_git
-    assert (str(laptop.folder) in log.read_text()) == has_git
-    laptop.apply()  # as the refusal advises
-    assert str(laptop.folder) in log.read_text()
-
-
 def test_runs_shows_a_halt_as_a_halt(team):
     office, _, _ = team()
     office.commit("bad")

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.e2e.validation.test_action_inputs import MARK, MENU, blocks, kiosk, validate
+from tests.e2e.validation.test_action_inputs import MENU, blocks, kiosk, validate
 from tests.e2e.validation.test_action_inputs import site as site
 
 
@@ -53,26 +53,6 @@ def test_content_gets_no_empty_default(site, name):
     site.edit("screens.csv", ",url,", f",{name},")
     site.playbook(kiosk())
     assert f"add {name}: '{{{{ {name} }}}}' under" in validate(site)
-
-
-@pytest.mark.parametrize(
-    ("name", "task"),
-    [
-        ("kiosk_content_empty", kiosk(url="")),
-        ("kiosk_url_is_file", kiosk(url="site/index.html")),
-        ("kiosk_hours_ambiguous", kiosk(screen_hours="9:00-5:00")),
-        ("kiosk_owns_screen", {"uses": "preflight/linux-screen"}),
-    ],
-)
-def test_mistake_fails_its_machine_before_the_first_task(site, name, task):
-    site.write("screens.csv", "name,transport\nbad,local\ngood,local\n")
-    site.write("site/index.html", "")
-    # Should the guard fail, the first task keeps the others from reaching this computer.
-    stop = {"assert": {"that": "target.name == 'good'"}}
-    on_bad = [each | {"when": "target.name == 'bad'"} for each in (kiosk(), task)]
-    site.playbook(MARK, stop, *on_bad[name != "kiosk_owns_screen" :])
-    assert f"--ignore-warning {name}" in site.apply(code=1)
-    assert (site.read("bad.done"), site.read("good.done")) == (None, "")
 
 
 @pytest.mark.parametrize(

@@ -105,15 +105,6 @@ async def test_what_the_player_writes_during_an_upload_stays_until_the_next_appl
     assert read_tree(dest) == read_tree(src)
 
 
-async def test_placeholder_with_the_litter_of_a_mac_warns_of_emptying(bench, tmp_path):
-    write_tree(tmp_path / "src", {".gitkeep": b"", "._.gitkeep": b"1", "._.DS_Store": b"1"})
-    dest = write_tree(tmp_path / "out", {"film": b"1"})
-    await bench.check("sync", src="src", dest=str(dest), delete=True)
-    assert "has only placeholders" in str(
-        bench.ctx.run.warning_gate.remaining_error(bench.target.name)
-    )
-
-
 async def test_reviewed_apply_keeps_a_file_that_is_edited_during_the_upload(bench, tmp_path):
     write_tree(tmp_path, {"src/film": b"1", "out/notes": b"old"})
     bench.change_context(review=mock.Mock(is_enforced=True, authorize_change=mock.AsyncMock()))
