@@ -6,7 +6,9 @@ import pytest
 
 from tests.support.fleet import inventory
 from tests.support.site import Site
-from tests.support.sshd import sshd
+from tests.support.sshd import sshd, sshd_skip_reason
+
+pytestmark = pytest.mark.skipif(bool(sshd_skip_reason()), reason=sshd_skip_reason() or "-")
 
 
 @pytest.fixture

@@ -5,11 +5,10 @@ import shutil
 
 import pytest
 
+from tests.e2e.ssh.test_swapped_clones import pytestmark as pytestmark
 from tests.e2e.ssh.test_swapped_clones import site as site
 from tests.support.fleet import inventory
-from tests.support.sshd import sshd, sshd_skip_reason
-
-pytestmark = pytest.mark.skipif(bool(sshd_skip_reason()), reason=sshd_skip_reason() or "-")
+from tests.support.sshd import sshd
 
 
 def test_a_machine_takes_another_role_only_on_purpose(site):
