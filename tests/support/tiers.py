@@ -21,7 +21,7 @@ import pytest
 TIERS = ("quick", "ci", "full")  # each includes those before it
 STATIC = "static"  # the linters, which are in no tier, and run only if the command line names them
 FILES_PER_DRAW = 20  # a slice draws one file in so many, which is more than it has time for
-SLICE_SECONDS = 90  # for each worker, and so about a tenth of .ci/run
+SLICE_SECONDS = 90  # for each worker
 _NOT_IN_SLICES = "tests/e2e/vm/"  # only .ci/full builds QEMU's image
 _VARIANT_MARKERS = {
     "full_for": "these variants are in the tier full",

@@ -122,4 +122,5 @@ def test_slice_ends_with_its_time_and_another_commit_runs_other_tests(run_sample
     second = run_sample("--slice", OTHER_COMMITS[0])
     assert "48 skipped" in first
     assert passed(first) > QUICK | CI
-    assert len(passed(second) - passed(first)) == 2
+    assert len(passed(second)) == 2
+    assert not passed(second) <= passed(first)

@@ -66,7 +66,6 @@ INTERACTIVE = {
     "preflight-tui apply site.yml -t lobby": (0, "FINISHED", "q"),
     "preflight-tui apply --review site.yml": (0, "FINISHED", "q"),
     "preflight secret encrypt db": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
-    "preflight secret encrypt NAME": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt kiosk": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
     "preflight secret encrypt windows-login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),

@@ -73,7 +73,8 @@ def test_task_and_target_are_cancelled_by_keys(tmp_path: Path, size: tuple[int, 
         terminal.keys("c")
         terminal.sees("Cancel 02 probe on alpha?", "slow_probe (pid")
         terminal.keys("c")
-        terminal.sees("cancelled in", "cancel sent to slow_probe")
+        # A long pid wraps a line, which scrolls the cancel's first step out of a small pane.
+        terminal.sees("cancelled in", "slow_probe cancels its run_command", "answered after")
         terminal.keys("Down")
         terminal.sees("beta · 02 probe")
         terminal.keys("c")
